@@ -234,8 +234,8 @@ public final class FileStorage implements DurableStorage {
      * A higher rate finds corruption sooner, but uses more disk bandwidth. The default is 4 MiB per second, once a day.
      *
      * @param bytesPerSecond the maximum read rate, averaged over one second; 0 disables scrubbing
-     * @param interval the time between two rounds of scrubbing. The first round also begins this long after startup,
-     *     because startup has already read all data
+     * @param interval the time between two rounds of scrubbing. The first round also begins this long after startup.
+     *     Only the segments that startup did not read are scrubbed immediately
      * @return an unopened storage with this setting
      * @throws IllegalArgumentException if the rate is negative, or the interval is not positive
      */
@@ -372,10 +372,10 @@ public final class FileStorage implements DurableStorage {
             Journal recovered = new Journal(opened, made, gauge, index, end);
             segmentPreallocator = made;
             journal = recovered;
-            reader = new JournalReader(disk, index, opened.owner(), opened.keyring());
+            reader = recovery.newReader();
             trimmer = new Trimmer(opened, index, opened(backgroundDeleter), made);
             scrubber = new Scrubber(disk, index, opened(snapshots), opened.owner(), listener);
-            opened(scrubber).start(options.scrubbing());
+            opened(scrubber).start(options.scrubbing(), recovery.skippedSegments());
             // Mark the replayed records as durable, so that later corruption is not mistaken for a torn write.
             recovered.begin();
             if (opened.manifest().durable() < end.mark()) {

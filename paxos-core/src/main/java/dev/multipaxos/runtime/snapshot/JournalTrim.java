@@ -18,6 +18,9 @@ import org.slf4j.Logger;
 public final class JournalTrim {
     private static final Logger LOG = NodeLog.of(JournalTrim.class);
 
+    /** A restart reads this many bytes of the journal so quickly that skipping them is not worth a trim. */
+    private static final long SKIPPED_BYTES_MIN = 4 << 20;
+
     private final int self;
     private final Retention retention;
     private final JournalQueue storage;
@@ -40,6 +43,7 @@ public final class JournalTrim {
     private boolean hasRolled;
     private long snapshotBytes; // The size of the last snapshot taken in this run.
     private long trimmedUpTo; // The highest slot up to which a trim was requested.
+    private long trimPosition; // The durable end of the journal at the last trim of this run, or at startup.
     private long discardedUpTo; // The snapshots up to this slot are deleted.
     private long releasedUpTo; // The last slot whose truncation was already reported in a warning.
     private long releasedCursorSlot; // The position of the cursor whose release was last reported in a warning.
@@ -73,6 +77,7 @@ public final class JournalTrim {
         this.backupHold = new JournalHold(retention);
         this.trimmedBefore = initialSnapshotState.trimmedUpTo();
         this.trimmedUpTo = trimmedBefore;
+        this.trimPosition = storage.writer().position();
         this.damagedEnd = initialSnapshotState.isDamaged() ? storage.writer().position() : 0;
     }
 
@@ -199,14 +204,30 @@ public final class JournalTrim {
         }
     }
 
+    /**
+     * Handles an unverified snapshot, which does not allow any slot to be truncated. The journal is trimmed anyway,
+     * because a trim copies the state that belongs to no slot. A restart from the snapshot can then skip the older
+     * segments ({@code docs/decisions/0101}).
+     */
+    void onUnverifiedSnapshot() {
+        if (storage.writer().position() - trimPosition >= SKIPPED_BYTES_MIN) {
+            trim(true);
+        }
+    }
+
     /** Truncates as much of the journal as possible. */
     void trim() {
+        trim(hasRolled);
+    }
+
+    private void trim(boolean evenWithoutSlots) {
         long needed = Math.min(lowestNeeded.applyAsLong(held(hold)), backups.applyAsLong(held(backupHold)));
         long upTo = Math.min(Math.max(snapshotSlot, stored), needed - 1);
         if (!isSpaceLow) {
             upTo = Math.min(upTo, Math.max(trimmedUpTo, cursors.getAsLong() - 1));
         }
-        if (upTo > 0 || (upTo == 0 && hasRolled)) {
+        if (upTo > 0 || (upTo == 0 && evenWithoutSlots)) {
+            trimPosition = storage.writer().position();
             trimmedUpTo = Math.max(trimmedUpTo, upTo);
             logRelease(Math.min(lowestNeeded.applyAsLong(0), backups.applyAsLong(0)), upTo);
             logCursorRelease(upTo);

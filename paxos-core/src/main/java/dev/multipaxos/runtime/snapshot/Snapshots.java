@@ -343,6 +343,7 @@ public final class Snapshots {
         trim.taken(id);
         if (taken.unverified()) {
             snapshotVerification.begin(id);
+            trim.onUnverifiedSnapshot();
         } else {
             trim.coveredBySnapshot(id.slot(), startPosition);
         }

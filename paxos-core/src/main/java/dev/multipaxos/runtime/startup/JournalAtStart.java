@@ -5,8 +5,8 @@ import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Replay;
 import dev.multipaxos.runtime.journal.JournalMetadata;
-import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.SkippingVisitor;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.stored.PeerStorageRecord;
 import dev.multipaxos.wire.stored.RecordCodec;
@@ -18,9 +18,10 @@ import org.jspecify.annotations.Nullable;
  * Reads the journal at startup. Protocol records are passed to the protocol core. All other records are collected in
  * this class.
  */
-final class JournalAtStart implements DurableStorage.RecordVisitor {
+final class JournalAtStart implements SkippingVisitor {
 
     private final long beginSlot;
+    private final boolean needsAll;
     private final Replay replay;
     private final @Nullable StorageException refusal;
     private final boolean restored;
@@ -39,6 +40,7 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
      * Creates the visitor.
      *
      * @param beginSlot the last slot whose effects the state machine holds
+     * @param mayFallBack whether the node may yet have to rebuild its state from the slots up to {@code beginSlot}
      * @param replay receives the protocol records
      * @param refusal thrown at the first protocol record; null if the storage belongs to this cluster
      * @param restored whether the journal begins with another cluster's chosen values, which do not count as votes of
@@ -46,12 +48,29 @@ final class JournalAtStart implements DurableStorage.RecordVisitor {
      * @param store compares the records with the state machine's own store
      */
     JournalAtStart(
-            long beginSlot, Replay replay, @Nullable StorageException refusal, boolean restored, StoreCheck store) {
+            long beginSlot, boolean mayFallBack, Replay replay, @Nullable StorageException refusal, boolean restored, StoreCheck store) {
         this.store = store;
         this.beginSlot = beginSlot;
+        this.needsAll = mayFallBack || refusal != null || store.needsWholeJournal();
         this.replay = replay;
         this.refusal = refusal;
         this.restored = restored;
+    }
+
+    @Override
+    public long coveredUpTo(int group) {
+        return needsAll ? NEEDS_ALL : beginSlot;
+    }
+
+    /**
+     * If the state machine lacks an installed snapshot, the replay needs the original record of that snapshot. Only
+     * that record explains why the following records mark slots as chosen for which the journal has no values.
+     */
+    @Override
+    public boolean allowsSkipping(int group, int kind, Bytes body) throws WireException {
+        return RecordCodec.isRuntimes(kind)
+                || !(RecordCodec.decode(kind, body) instanceof Record.Installed snapshot)
+                || snapshot.slot() <= beginSlot;
     }
 
     @Override

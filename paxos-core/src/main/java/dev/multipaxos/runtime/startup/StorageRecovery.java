@@ -109,8 +109,9 @@ public final class StorageRecovery {
         Replay replay =
                 new Replay(begin.slot(), trimmedUpTo, execution.members().now(), this::execute);
         BootstrapConfig.Origin origin = initialBootstrap.record().origin();
+        boolean mayFallBack = begin.slot() < trimmedUpTo || begin.snapshot().unreadBytes() > 0;
         JournalAtStart journal = new JournalAtStart(
-                begin.slot(), replay, other ? initialBootstrap.refusal(settings.node()) : null, origin != null, store);
+                begin.slot(), mayFallBack, replay, other ? initialBootstrap.refusal(settings.node()) : null, origin != null, store);
         storage.replay(journal);
         store.finish();
         boolean hasVoted = (begin.slot() > 0 && !store.importsData()) || journal.hasVoted();

@@ -128,6 +128,11 @@ final class StoreCheck {
         return kind == Kind.EXISTING_DATA;
     }
 
+    /** {@return whether the store must be compared with the records of the slots that it already holds} */
+    boolean needsWholeJournal() {
+        return kind != Kind.VERIFIED;
+    }
+
     /** Reports that records of the journal are lost. */
     void damaged() {
         isDamaged = true;

@@ -8,6 +8,7 @@ import dev.multipaxos.storage.format.RecordLayout;
 import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.storage.format.SegmentHeader;
 import dev.multipaxos.storage.format.SegmentScan;
+import dev.multipaxos.storage.format.SegmentSummary;
 import dev.multipaxos.storage.io.RedundantFile;
 import dev.multipaxos.storage.io.Writes;
 import java.io.IOException;
@@ -158,12 +159,14 @@ public final class TailCopy {
     }
 
     /**
-     * Frees the unused space at the end of a segment that was closed before it was full. The file is truncated at a
-     * page boundary, so that no page that holds records is written again.
+     * Ends a segment that was closed before it was full: writes its summary, and frees the unused space. The file is
+     * truncated at a page boundary, so that no page that holds records is written again.
+     *
+     * @param next the header of the copy
      */
-    public void cutOff(Segment left, long end) throws IOException {
+    public void cutOff(Segment left, SegmentSummary summary, SegmentHeader next) throws IOException {
         try (DiskFile file = disk.open(left.name, true)) {
-            file.truncate(SegmentHeader.roundUp(end));
+            file.truncate(summary.write(file, left, next, chainedCrc));
             file.sync(true);
         }
     }

@@ -1,6 +1,7 @@
 package dev.multipaxos.storage.format;
 
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The part of {@link SlotIndex} for one group. For each block (about 64 KiB of the journal), it holds the range of the
@@ -28,6 +29,7 @@ final class GroupIndex {
     // One entry per segment that holds records of the group, in order.
     private int segments;
     private int[] segment = new int[4];
+    private long[] lowestSlot = new long[4]; // 0 if the segment holds no slot of the group.
     private long[] highestSlot = new long[4]; // 0 if the segment holds no slot of the group.
     private long[] slotlessEnd = new long[4]; // The journal position after the last record without slots, or 0.
 
@@ -73,17 +75,20 @@ final class GroupIndex {
      * Records that a segment holds a record of the group, or may hold a corrupt record of the group.
      *
      * @param inSegment the number of the segment
+     * @param from the first slot that the record covers; 0 if it covers none
      * @param to the last slot that the record covers; 0 if it covers none
      * @param end the journal position of the record's end
      */
-    void hold(int inSegment, long to, long end) {
+    void hold(int inSegment, long from, long to, long end) {
         if (segments == 0 || segment[segments - 1] != inSegment) {
             if (segments == segment.length) {
                 segment = Arrays.copyOf(segment, 2 * segments);
+                lowestSlot = Arrays.copyOf(lowestSlot, 2 * segments);
                 highestSlot = Arrays.copyOf(highestSlot, 2 * segments);
                 slotlessEnd = Arrays.copyOf(slotlessEnd, 2 * segments);
             }
             segment[segments] = inSegment;
+            lowestSlot[segments] = 0;
             highestSlot[segments] = 0;
             slotlessEnd[segments] = 0;
             segments++;
@@ -91,8 +96,17 @@ final class GroupIndex {
         if (to == 0) {
             slotlessEnd[segments - 1] = end;
         } else {
+            lowestSlot[segments - 1] = lowestSlot[segments - 1] == 0 ? from : Math.min(lowestSlot[segments - 1], from);
             highestSlot[segments - 1] = Math.max(highestSlot[segments - 1], to);
         }
+    }
+
+    /** {@return the group's records in the newest segment, which has this number; null if there are none} */
+    SegmentSummary.@Nullable Extent extentIn(int newest) {
+        int last = segments - 1;
+        return last >= 0 && segment[last] == newest
+                ? new SegmentSummary.Extent(lowestSlot[last], highestSlot[last], slotlessEnd[last])
+                : null;
     }
 
     /** {@return the number of the first segment with a record that is still needed, or {@code none}} */
@@ -120,6 +134,7 @@ final class GroupIndex {
         gone = lowerBound(segment, segments, firstSegment);
         segments -= gone;
         System.arraycopy(segment, gone, segment, 0, segments);
+        System.arraycopy(lowestSlot, gone, lowestSlot, 0, segments);
         System.arraycopy(highestSlot, gone, highestSlot, 0, segments);
         System.arraycopy(slotlessEnd, gone, slotlessEnd, 0, segments);
         return segments > 0;

@@ -57,6 +57,9 @@ public final class RecordLayout {
     /** The first record of a batch. */
     public static final byte BATCH_HEADER = 1;
 
+    /** A {@link SegmentSummary}, which lies outside all batches. */
+    static final byte SEGMENT_SUMMARY = 2;
+
     private RecordLayout() {}
 
     /** Validates a record's fields before the record is written. */

@@ -107,6 +107,10 @@ public final class SegmentScan {
         return isOwn() && buffer.get(at + RecordLayout.TYPE) == RecordLayout.BATCH_HEADER;
     }
 
+    boolean isSegmentSummary() {
+        return isOwn() && buffer.get(at + RecordLayout.TYPE) == RecordLayout.SEGMENT_SUMMARY;
+    }
+
     private boolean isOwn() {
         return (buffer.getShort(at + RecordLayout.FLAGS) & RecordLayout.OWN) != 0;
     }

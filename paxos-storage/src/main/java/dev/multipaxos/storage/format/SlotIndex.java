@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * A coarse index that locates the durable records for a group's slots. The journal is divided into blocks of about 64
@@ -43,8 +44,9 @@ public final class SlotIndex {
      *
      * @param blocks the blocks, in journal order
      * @param slotTo the last selected slot. The blocks hold all records of the selected slots
+     * @param bytes the approximate size of the group's records in the blocks
      */
-    public record Selection(List<Block> blocks, long slotTo) {
+    public record Selection(List<Block> blocks, long slotTo, long bytes) {
 
         /** {@return the offset at which the last selected block in the given segment ends} */
         public int end(Segment segment) {
@@ -64,6 +66,36 @@ public final class SlotIndex {
     /** Starts a segment, to which subsequently added records belong. */
     public synchronized void add(Segment next) {
         segments.add(next);
+    }
+
+    /** Adds a sealed segment without its blocks. Such a segment counts for trimming, but {@link #find} ignores it. */
+    public synchronized void add(Segment next, SegmentSummary summary) {
+        int number = segmentsGone + segments.size();
+        segments.add(next);
+        summary.groups().forEach((id, extent) -> {
+            GroupIndex group = groups.computeIfAbsent(id, none -> new GroupIndex());
+            group.hold(number, 0, 0, extent.slotlessEnd());
+            if (extent.slotTo() != 0) {
+                group.hold(number, extent.slotFrom(), extent.slotTo(), 0);
+            }
+        });
+    }
+
+    /** {@return the summary of the most recently added segment} */
+    public synchronized SegmentSummary summary() {
+        Map<Integer, SegmentSummary.Extent> extents = new TreeMap<>();
+        for (Map.Entry<Integer, GroupIndex> group : groups.entrySet()) {
+            SegmentSummary.Extent extent = group.getValue().extentIn(segmentsGone + segments.size() - 1);
+            if (extent != null) {
+                extents.put(group.getKey(), extent);
+            }
+        }
+        return new SegmentSummary(extents);
+    }
+
+    /** {@return the number of groups that have records in the journal} */
+    public synchronized int groupCount() {
+        return groups.size();
     }
 
     /** Adds the next record of the most recently added segment. */
@@ -90,7 +122,7 @@ public final class SlotIndex {
     private void touch(int inGroup, int offsetEnd, int length, long from, long to) {
         GroupIndex group = groups.computeIfAbsent(inGroup, none -> new GroupIndex());
         Segment file = segments.get(segments.size() - 1);
-        group.hold(segmentsGone + segments.size() - 1, to, file.position(offsetEnd));
+        group.hold(segmentsGone + segments.size() - 1, from, to, file.position(offsetEnd));
         if (to != 0) {
             group.add(blocksGone + blocks - 1, length, from, to);
         }
@@ -126,7 +158,7 @@ public final class SlotIndex {
     public synchronized Selection find(int group, long from, long to, long maxBytes) {
         GroupIndex entries = groups.get(group);
         if (entries == null) {
-            return new Selection(List.of(), to);
+            return new Selection(List.of(), to, 0);
         }
         List<Integer> candidates = new ArrayList<>();
         for (int i = 0; i < entries.count; i++) {
@@ -163,7 +195,7 @@ public final class SlotIndex {
                 previous = block;
             }
         }
-        return new Selection(selected, last);
+        return new Selection(selected, last, bytes);
     }
 
     /**

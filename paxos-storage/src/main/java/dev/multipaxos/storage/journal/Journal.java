@@ -12,6 +12,7 @@ import dev.multipaxos.storage.format.ChainedCrc;
 import dev.multipaxos.storage.format.RecordLayout;
 import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.storage.format.SegmentHeader;
+import dev.multipaxos.storage.format.SegmentSummary;
 import dev.multipaxos.storage.format.SlotIndex;
 import dev.multipaxos.storage.io.Writes;
 import java.io.IOException;
@@ -55,6 +56,7 @@ public final class Journal {
     private Segment segment;
     private DiskFile file;
     private int end; // The end offset of the durable records in the file.
+    private int limit; // The offset at which the records must end, so that the segment's summary fits after them.
     private int crc;
     private long number; // The number of the last batch.
     private boolean unmarked;
@@ -87,6 +89,7 @@ public final class Journal {
         this.number = found.batch();
         this.unmarked = found.unmarked();
         this.durable = segment.position(end);
+        updateLimit();
     }
 
     public long durable() {
@@ -157,7 +160,11 @@ public final class Journal {
     }
 
     private long remainingBytes() {
-        return (long) segment.header.bytes() - end;
+        return (long) limit - end;
+    }
+
+    private void updateLimit() {
+        limit = segment.header.bytes() - SegmentSummary.reservedBytes(segment.header, index.groupCount());
     }
 
     private void write() throws IOException {
@@ -168,6 +175,7 @@ public final class Journal {
         number++;
         synchronized (index) {
             crc = batch.publish(index, end, crc);
+            updateLimit();
         }
         end += bytes;
         batch.next();
@@ -215,6 +223,7 @@ public final class Journal {
         try {
             header.write(file);
             directory.replaceManifest(directory.manifest().with(spare.segment(), durable));
+            index.summary().write(left, segment, header, chainedCrc);
         } finally {
             left.close();
         }
@@ -224,6 +233,7 @@ public final class Journal {
         keysReloaded = false;
         unmarked = false; // The new segment's header marks all earlier records as durable.
         index.add(segment);
+        updateLimit();
         directory.keyring().files().addSegment(segment.name, segment.header.keys());
         measure();
     }

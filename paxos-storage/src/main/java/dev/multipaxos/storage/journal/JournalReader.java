@@ -12,6 +12,7 @@ import dev.multipaxos.storage.format.CorruptRange;
 import dev.multipaxos.storage.format.IdentityFile;
 import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.storage.format.SegmentScan;
+import dev.multipaxos.storage.format.SegmentSummary;
 import dev.multipaxos.storage.format.SlotIndex;
 import dev.multipaxos.storage.io.StorageErrors;
 import java.io.IOException;
@@ -32,13 +33,15 @@ public final class JournalReader {
 
     private final Disk disk;
     private final SlotIndex index;
+    private final List<SkippedSegment> skipped; // The oldest segments, whose blocks are not in the index.
     private final ChainedCrc chainedCrc;
     private final ContentCipher cipher;
     private final Map<Segment, DiskFile> files = new LinkedHashMap<>(); // Closed in the order of opening.
 
-    public JournalReader(Disk disk, SlotIndex index, IdentityFile identityFile, Keyring keys) {
+    JournalReader(Disk disk, SlotIndex index, List<SkippedSegment> skipped, IdentityFile identityFile, Keyring keys) {
         this.disk = disk;
         this.index = index;
+        this.skipped = new ArrayList<>(skipped);
         this.chainedCrc = new ChainedCrc(identityFile.cluster(), identityFile.storageId());
         this.cipher = new ContentCipher(keys);
     }
@@ -62,7 +65,7 @@ public final class JournalReader {
     public long read(int group, long slotFrom, long slotTo, long maxBytes, RecordVisitor visitor) throws IOException {
         closeTrimmed();
         for (long from = slotFrom; from <= slotTo; ) {
-            SlotIndex.Selection selection = index.find(group, from, slotTo, maxBytes);
+            SlotIndex.Selection selection = select(group, from, slotTo, maxBytes);
             List<Found> found;
             try {
                 found = gather(selection, group, from);
@@ -85,6 +88,48 @@ public final class JournalReader {
             from = selection.slotTo() + 1;
         }
         return slotFrom - 1;
+    }
+
+    /**
+     * Selects blocks like {@link SlotIndex#find}, but also in the skipped segments. Each index may lower the last
+     * selected slot, so that the segments with only later slots need not be indexed.
+     */
+    private SlotIndex.Selection select(int group, long from, long to, long maxBytes) throws IOException {
+        List<SlotIndex> indexes = new ArrayList<>();
+        long last = to;
+        long bytes = 0;
+        for (SkippedSegment old : skipped) {
+            SegmentSummary.Extent extent = old.summary().groups().get(group);
+            SlotIndex own = extent != null && extent.slotTo() >= from && extent.slotFrom() <= last ? indexOf(old) : null;
+            if (extent != null && own != null) {
+                SlotIndex.Selection part = own.find(group, from, last, Math.max(0, maxBytes - bytes));
+                bytes += part.bytes();
+                last = bytes >= maxBytes ? Math.min(part.slotTo(), extent.slotTo()) : part.slotTo();
+                indexes.add(own);
+            }
+        }
+        SlotIndex.Selection newest = index.find(group, from, last, Math.max(0, maxBytes - bytes));
+        if (indexes.isEmpty()) {
+            return newest;
+        }
+        List<SlotIndex.Block> blocks = new ArrayList<>();
+        for (SlotIndex own : indexes) {
+            blocks.addAll(own.find(group, from, newest.slotTo(), Long.MAX_VALUE).blocks());
+        }
+        blocks.addAll(newest.blocks());
+        return new SlotIndex.Selection(blocks, newest.slotTo(), bytes + newest.bytes());
+    }
+
+    /** {@return the index of a skipped segment; null if the segment has been trimmed} */
+    private @Nullable SlotIndex indexOf(SkippedSegment old) throws IOException {
+        try {
+            return index.holds(old.segment) ? old.index(disk, chainedCrc) : null;
+        } catch (IOException e) {
+            if (index.holds(old.segment)) {
+                throw e;
+            }
+            return null;
+        }
     }
 
     private boolean areHeld(SlotIndex.Selection selection) {
@@ -178,6 +223,9 @@ public final class JournalReader {
 
     /** Closes trimmed segments, because a deleted file keeps its disk space while it is open. */
     private void closeTrimmed() throws IOException {
+        while (!skipped.isEmpty() && !index.holds(skipped.get(0).segment)) {
+            skipped.remove(0);
+        }
         for (Iterator<Map.Entry<Segment, DiskFile>> open = files.entrySet().iterator(); open.hasNext(); ) {
             Map.Entry<Segment, DiskFile> file = open.next();
             if (!index.holds(file.getKey())) {

@@ -18,6 +18,7 @@ import dev.multipaxos.storage.format.SegmentHeader;
 import dev.multipaxos.storage.format.SegmentScan;
 import dev.multipaxos.storage.format.SlotIndex;
 import dev.multipaxos.storage.io.StorageErrors;
+import dev.multipaxos.util.SkippingVisitor;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,6 +60,7 @@ public final class JournalRecovery {
     // The summary of the last batch, with one entry for each group.
     private final BatchSummary marks = new BatchSummary();
     private long mark; // The highest sync mark seen, as a journal position.
+    private List<SkippedSegment> skipped = List.of();
     private boolean pastCache = true;
     private boolean damaged; // Whether the segment being read is corrupt.
     private @Nullable SegmentHeader next; // The header of the segment after the one being read.
@@ -79,11 +81,30 @@ public final class JournalRecovery {
         return pastCache;
     }
 
-    /** Replays the entire journal. All visited records are durable when this method returns. */
+    /** {@return how many of the oldest segments were not replayed} */
+    public int skippedSegments() {
+        return skipped.size();
+    }
+
+    /** {@return a reader of the recovered journal, including the segments that were not replayed} */
+    public JournalReader newReader() {
+        return new JournalReader(disk, index, skipped, directory.owner(), directory.keyring());
+    }
+
+    /**
+     * Replays the journal, except for the segments that a {@link SkippingVisitor} does not need. All visited records
+     * are durable when this method returns.
+     */
     public Journal.End run() throws IOException {
         List<Segment> segments = segments();
+        if (visitor instanceof SkippingVisitor skipping) {
+            skipped = new ReplayStart(directory, chainedCrc, cipher, skipping).skippable(segments);
+        }
+        for (SkippedSegment old : skipped) {
+            index.add(old.segment, old.summary());
+        }
         int last = segments.size() - 1;
-        for (int i = 0; i < last; i++) {
+        for (int i = skipped.size(); i < last; i++) {
             replaySealed(segments.get(i), segments.get(i + 1).header);
         }
         return replayLast(segments.get(last));
@@ -413,7 +434,7 @@ public final class JournalRecovery {
     private Journal.End moved(Segment old, SegmentScan scan, long from, long end) throws IOException {
         TailCopy tail = new TailCopy(directory, chainedCrc);
         Segment segment = tail.copy(scan, old, from, end, crc, batch + 1);
-        tail.cutOff(old, from);
+        tail.cutOff(old, index.summary(), segment.header);
         try (DiskFile file = disk.open(segment.name, false)) {
             SegmentScan copied = enter(segment, file);
             long limit = SegmentHeader.BYTES + end - from;

@@ -80,20 +80,25 @@ public final class Scrubber implements Closeable {
         this.listener = listener;
     }
 
-    /** Starts the background thread, unless the schedule disables scrubbing. */
-    public void start(Schedule schedule) {
+    /**
+     * Starts the background thread, unless the schedule disables scrubbing.
+     *
+     * @param skippedSegments how many of the oldest segments recovery has skipped. They are verified immediately
+     */
+    public void start(Schedule schedule, int skippedSegments) {
         if (schedule.bytesPerSecond() == 0) {
             return;
         }
+        plan(index.segments().subList(0, skippedSegments + 1));
         BackgroundThread started = new BackgroundThread("paxos-storage-scrub");
         thread = started;
         started.execute(() -> run(schedule, this::pause));
     }
 
-    /** Scrubs until stopped. Scrubbing starts with a pause, because recovery has just read all data. */
+    /** Scrubs until stopped. The first full round follows a pause, because recovery has just read the data. */
     void run(Schedule schedule, Pace pace) {
         long interval = schedule.interval().toNanos();
-        boolean goOn = pace.pause(interval);
+        boolean goOn = pace.pause(round.isEmpty() ? interval : 0);
         while (goOn) {
             long bytes = step();
             long nanos = TimeUnit.SECONDS.toNanos(bytes) / schedule.bytesPerSecond();
@@ -133,12 +138,16 @@ public final class Scrubber implements Closeable {
     }
 
     private void plan() {
-        List<Segment> segments = index.segments();
+        plan(index.segments());
+        snapshots.whole().forEach(id -> round.add(new SnapshotScrub(snapshots, id, this::snapshotDamaged)));
+    }
+
+    /** Adds all segments but the last to the round. */
+    private void plan(List<Segment> segments) {
         for (int i = 0; i + 1 < segments.size(); i++) {
             SegmentHeader next = segments.get(i + 1).header;
             round.add(new SegmentScrub(disk, segments.get(i), next, chainedCrc, this::segmentDamaged));
         }
-        snapshots.whole().forEach(id -> round.add(new SnapshotScrub(snapshots, id, this::snapshotDamaged)));
     }
 
     private long step(ScrubTask task) {

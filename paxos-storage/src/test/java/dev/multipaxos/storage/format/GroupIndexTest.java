@@ -15,9 +15,9 @@ class GroupIndexTest {
     void blocks_that_remain_after_a_trim_keep_their_slot_ranges() {
         GroupIndex index = new GroupIndex();
         index.add(0, 100, 7, 9);
-        index.hold(0, 9, 100);
+        index.hold(0, 9, 9, 100);
         index.add(1, 200, 3, 12);
-        index.hold(1, 12, 300);
+        index.hold(1, 12, 12, 300);
 
         assertThat(index.dropBefore(1, 1)).isTrue();
 
@@ -37,7 +37,7 @@ class GroupIndexTest {
         for (long slot = 1_000; slot <= 50_000; slot += 1_000) {
             index.add(100, 100, slot, slot);
         }
-        index.hold(1, 50_000, 300);
+        index.hold(1, 50_000, 50_000, 300);
 
         assertThat(index.dropBefore(100, 1)).isTrue();
 

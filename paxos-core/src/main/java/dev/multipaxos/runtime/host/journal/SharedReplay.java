@@ -2,9 +2,10 @@ package dev.multipaxos.runtime.host.journal;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
-import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.DurableStorage.GroupTrim;
+import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.SkippingVisitor;
 import dev.multipaxos.wire.BootstrapConfig;
 import java.io.IOException;
 import java.util.Comparator;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * buffered until the catalog has identified the groups. If the buffer needs too much memory, the longest logs are
  * dropped from the buffer and read again later.
  */
-final class SharedReplay implements DurableStorage.RecordVisitor {
+final class SharedReplay implements SkippingVisitor {
 
     private final SharedJournal journal;
     private final DurableStorage.RecordVisitor catalog;
@@ -31,6 +32,30 @@ final class SharedReplay implements DurableStorage.RecordVisitor {
         this.journal = journal;
         this.catalog = catalog;
         this.heldBytesMax = heldBytesMax;
+    }
+
+    /**
+     * A group's snapshot is not known until the replay has ended, so only the group's trimmed slots count as covered.
+     */
+    @Override
+    public long coveredUpTo(int number) {
+        if (!(catalog instanceof SkippingVisitor skipping)) {
+            return NEEDS_ALL;
+        } else if (number == BootstrapConfig.CATALOG) {
+            return skipping.coveredUpTo(number);
+        }
+        long trimmedUpTo = journal.storage().trimmedUpTo(number);
+        if (trimmedUpTo == GroupTrim.GONE) {
+            gone.add(number); // The replay may not reach any record of this group.
+        }
+        return trimmedUpTo;
+    }
+
+    /** The order of a group's records does not matter, because {@link GroupStorage#replay} reorders them. */
+    @Override
+    public boolean allowsSkipping(int number, int kind, Bytes body) throws IOException {
+        return number != BootstrapConfig.CATALOG
+                || (catalog instanceof SkippingVisitor skipping && skipping.allowsSkipping(number, kind, body));
     }
 
     @Override
