@@ -109,6 +109,11 @@ final class Kernel {
         return field(pid, "io", "write_bytes:");
     }
 
+    /** Returns the bytes that a process has read from files and sockets, including those from the page cache. */
+    static double readBytes(long pid) {
+        return field(pid, "io", "rchar:");
+    }
+
     private static double field(long pid, String file, String name) {
         return read(Path.of("/proc/" + pid, file))
                 .lines()

@@ -6,7 +6,8 @@ import java.util.Map;
 
 /**
  * The {@code recovery} measurement. It fills the log, kills and restarts all replicas, and measures the time until the
- * first acknowledged write.
+ * first acknowledged write. It also counts the bytes that the replicas have read by then, beyond those that they read
+ * to start an empty cluster.
  */
 final class Recovery extends Measurement {
     Recovery(Settings settings, Results results) {
@@ -20,6 +21,7 @@ final class Recovery extends Measurement {
         }
         try (Cluster cluster = settings.cluster(variant)) {
             double freshMillis = firstAckMillis(cluster, 60);
+            double freshReadBytes = readBytes(cluster);
             long freshTerm = cluster.term();
             long count = (long) settings.number("count", 1e6);
             Map<String, String> fill = cluster.loader.ask("fill " + count + " 512", 900);
@@ -29,16 +31,24 @@ final class Recovery extends Measurement {
             // set pause=SECONDS to wait longer before the restart.
             Thread.sleep(cluster.env.number("pause", 2) * 1000L);
             double millis = firstAckMillis(cluster, 300);
+            double readBytes = readBytes(cluster) - freshReadBytes;
             Map<String, String> row = row(cluster, "recovery", round);
             row.put("count", Long.toString(count));
             put(row, "ms", millis);
             put(row, "freshms", freshMillis);
             row.put("freshterm", Long.toString(freshTerm));
             put(row, "databytes", (double) bytes);
+            put(row, "readbytes", readBytes);
             row.put("fillseconds", fill.get("seconds"));
             row.put("errors", fill.get("errors"));
             record(row);
         }
+    }
+
+    private static double readBytes(Cluster cluster) {
+        return cluster.replicas.stream()
+                .mapToDouble(replica -> Kernel.readBytes(replica.process.pid()))
+                .sum();
     }
 
     private static double firstAckMillis(Cluster cluster, double limitSeconds) throws Exception {

@@ -86,8 +86,11 @@ final class Table {
         return switch (rounds.text("step")) {
             case "recovery" ->
                 format(
-                        "%s commands, %.0f MB on disk, empty start %.0f ms",
-                        rounds.text("count"), rounds.median("databytes") / 1e6, rounds.median("freshms"));
+                        "%s commands, %.0f MB on disk, %.0f MB read, empty start %.0f ms",
+                        rounds.text("count"),
+                        rounds.median("databytes") / 1e6,
+                        rounds.median("readbytes") / 1e6,
+                        rounds.median("freshms"));
             case "catchup" ->
                 format(
                         "away for %s s at %s commands/s; p99 before %.0f us, meanwhile %.0f us, catching up %.0f us; %.0f errors",
