@@ -48,7 +48,12 @@ final class JournalAtStart implements SkippingVisitor {
      * @param store compares the records with the state machine's own store
      */
     JournalAtStart(
-            long beginSlot, boolean mayFallBack, Replay replay, @Nullable StorageException refusal, boolean restored, StoreCheck store) {
+            long beginSlot,
+            boolean mayFallBack,
+            Replay replay,
+            @Nullable StorageException refusal,
+            boolean restored,
+            StoreCheck store) {
         this.store = store;
         this.beginSlot = beginSlot;
         this.needsAll = mayFallBack || refusal != null || store.needsWholeJournal();

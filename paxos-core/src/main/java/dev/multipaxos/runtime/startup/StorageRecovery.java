@@ -111,7 +111,12 @@ public final class StorageRecovery {
         BootstrapConfig.Origin origin = initialBootstrap.record().origin();
         boolean mayFallBack = begin.slot() < trimmedUpTo || begin.snapshot().unreadBytes() > 0;
         JournalAtStart journal = new JournalAtStart(
-                begin.slot(), mayFallBack, replay, other ? initialBootstrap.refusal(settings.node()) : null, origin != null, store);
+                begin.slot(),
+                mayFallBack,
+                replay,
+                other ? initialBootstrap.refusal(settings.node()) : null,
+                origin != null,
+                store);
         storage.replay(journal);
         store.finish();
         boolean hasVoted = (begin.slot() > 0 && !store.importsData()) || journal.hasVoted();

@@ -100,7 +100,8 @@ public final class JournalReader {
         long bytes = 0;
         for (SkippedSegment old : skipped) {
             SegmentSummary.Extent extent = old.summary().groups().get(group);
-            SlotIndex own = extent != null && extent.slotTo() >= from && extent.slotFrom() <= last ? indexOf(old) : null;
+            SlotIndex own =
+                    extent != null && extent.slotTo() >= from && extent.slotFrom() <= last ? indexOf(old) : null;
             if (extent != null && own != null) {
                 SlotIndex.Selection part = own.find(group, from, last, Math.max(0, maxBytes - bytes));
                 bytes += part.bytes();

@@ -44,7 +44,8 @@ final class SkippedSegment {
         try (DiskFile file = disk.open(segment.name, false)) {
             stored = SegmentSummary.read(new SegmentScan(disk, segment, file, chainedCrc), segment, next);
         }
-        skipped.summary = stored != null ? stored : skipped.index(disk, chainedCrc).summary();
+        skipped.summary =
+                stored != null ? stored : skipped.index(disk, chainedCrc).summary();
         return skipped.isDamaged ? null : skipped;
     }
 

@@ -82,7 +82,8 @@ class RestartReadsTest {
     private FileStorage storage() {
         bytesRead.set(0);
         Disk disk = counting(Disk.class, new FileSystemDisk(directory));
-        return FileStorage.on(disk, Runnable::run, () -> ThreadLocalRandom.current().nextLong())
+        return FileStorage.on(
+                        disk, Runnable::run, () -> ThreadLocalRandom.current().nextLong())
                 .withSegmentBytes(SEGMENT_BYTES);
     }
 
@@ -185,7 +186,9 @@ class RestartReadsTest {
                 .member(1, ALONE)
                 .storage(storage())
                 .transport(new LocalNetwork(1).transport(1))
-                .retention(Retention.defaults().withSnapshotEveryBytes(SEGMENT_BYTES / 2).withKeepBytes(2 * LOG_BYTES))
+                .retention(Retention.defaults()
+                        .withSnapshotEveryBytes(SEGMENT_BYTES / 2)
+                        .withKeepBytes(2 * LOG_BYTES))
                 .types(COUNT)
                 .start();
     }

@@ -2,8 +2,8 @@ package dev.multipaxos.runtime.host.journal;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
-import dev.multipaxos.spi.DurableStorage.GroupTrim;
 import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.DurableStorage.GroupTrim;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.util.SkippingVisitor;
 import dev.multipaxos.wire.BootstrapConfig;
