@@ -411,7 +411,7 @@ class SkippedSegmentsTest {
             restate();
             assertThat(restart(150 + random.nextInt(60)).found).hasSizeLessThan(written.size() / 2);
             for (int i = 0; i < 30; i++) {
-                long from = 1 + random.nextInt(200);
+                long from = 1L + random.nextInt(200);
                 TolerantVisitor visitor = new TolerantVisitor();
                 long to = storage.read(1, from, from + random.nextInt(200), random.nextInt(200_000), visitor);
                 assertThat(to).isGreaterThanOrEqualTo(from);
