@@ -12,6 +12,7 @@ import dev.multipaxos.ranges.client.RangeClient;
 import dev.multipaxos.ranges.client.SnapshotRead;
 import dev.multipaxos.transport.netty.HostClient;
 import dev.multipaxos.transport.netty.Tls;
+import dev.multipaxos.util.OutOfLine;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -383,7 +384,7 @@ public final class Ranges implements AutoCloseable {
             throw new PaxosException.Unavailable("the thread is interrupted; nothing was written");
         }
         try {
-            return step.get().get();
+            return OutOfLine.get(step).get();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw mayWrite

@@ -172,9 +172,8 @@ public final class Table<K, V> {
     }
 
     ByteString key(K key) {
-        Bytes bytes = keys.encode(Objects.requireNonNull(key, "key"));
-        ByteString own = checked(bytes, "key", Ranges.KEY_BYTES_MAX);
-        return ByteString.copyFrom(span.start().concat(own).toByteArray()); // A flat copy is faster to compare.
+        ByteString own = checked(keys.encode(Objects.requireNonNull(key, "key")), "key", Ranges.KEY_BYTES_MAX);
+        return Span.concat(span.start(), own);
     }
 
     ByteString value(V value) {

@@ -3,6 +3,7 @@ package dev.multipaxos.ranges;
 import com.google.protobuf.ByteString;
 import dev.multipaxos.ranges.client.Attempt;
 import dev.multipaxos.ranges.proto.RangesProto.CounterStep;
+import dev.multipaxos.util.OutOfLine;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +24,7 @@ public final class Transaction extends View {
 
     <T extends @Nullable Object> T run(Function<? super Transaction, ? extends T> function) {
         try {
-            return function.apply(this);
+            return OutOfLine.get(() -> function.apply(this));
         } finally {
             end();
         }

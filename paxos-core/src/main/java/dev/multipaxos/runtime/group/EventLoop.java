@@ -12,7 +12,6 @@ import dev.multipaxos.runtime.loop.ApplyStallDetector;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.loop.OutOfLine;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.loop.TurnClock;
@@ -21,6 +20,7 @@ import dev.multipaxos.runtime.membership.CallsAwaitingJoin;
 import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.runtime.peer.PeerGate;
 import dev.multipaxos.runtime.startup.Participation;
+import dev.multipaxos.util.OutOfLine;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.stored.LeaseLimit;
 import java.time.Duration;
@@ -160,6 +160,9 @@ public final class EventLoop {
         submit();
         // A promise to a candidate ends this node's lease. Publish the lease state before such a promise is sent.
         lease.heldUntil(replica.leaseUntil());
+        if (leadership.isLeading()) {
+            parts.apply().flush(); // Callers wait for these results, but not for the messages that follow.
+        }
         OutOfLine.run(driver::endTurn);
         leadership.poll();
         while (submit()) { // records that became durable have freed capacity

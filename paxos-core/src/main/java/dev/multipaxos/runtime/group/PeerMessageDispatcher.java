@@ -13,6 +13,7 @@ import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.PeerGate;
 import dev.multipaxos.runtime.startup.Participation;
 import dev.multipaxos.runtime.startup.StateSources;
+import dev.multipaxos.util.OutOfLine;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.peer.ControlMessage;
@@ -133,6 +134,10 @@ final class PeerMessageDispatcher implements PeerFrames {
 
     @Override
     public void onMessage(Envelope envelope, Message message) {
+        OutOfLine.run(() -> dispatch(envelope, message));
+    }
+
+    private void dispatch(Envelope envelope, Message message) {
         if (!isAdmitted(envelope)) {
             return;
         } else if (!parts.bootstrapBarrier().isDone() || exceedsCapacity(message) || !takesPart()) {
@@ -211,6 +216,10 @@ final class PeerMessageDispatcher implements PeerFrames {
 
     @Override
     public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {
+        OutOfLine.run(() -> dispatch(envelope, controlMessage));
+    }
+
+    private void dispatch(Envelope envelope, ControlMessage controlMessage) {
         int from = envelope.from();
         wasControlMessage = true;
         wasProbe = controlMessage instanceof ControlMessage.Probe || controlMessage instanceof ControlMessage.Fitness;

@@ -91,11 +91,13 @@ final class CatalogDriver implements PooledGroup {
         return node.assembly().transfers();
     }
 
-    /** Runs one turn of the node's event loop, if the node has requested a turn or a tick has passed. */
+    /** {@return whether the node has requested a turn} */
+    boolean wantsTurn() {
+        return wakeRequested;
+    }
+
+    /** Runs one turn of the node's event loop. Called on each tick, and when the node has requested a turn. */
     void turn(boolean isTick) {
-        if (!wakeRequested && !isTick) {
-            return;
-        }
         wakeRequested = false;
         NodeLog.setLogContext(this);
         host.catalogRuntime().loop().turn();

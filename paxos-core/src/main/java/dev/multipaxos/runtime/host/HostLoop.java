@@ -21,6 +21,7 @@ import dev.multipaxos.runtime.memory.OutOfMemoryGuard;
 import dev.multipaxos.runtime.node.TransportThreadLoop;
 import dev.multipaxos.runtime.store.StoreMonitor;
 import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.util.OutOfLine;
 import dev.multipaxos.wire.catalog.HostHeartbeat;
 import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
 import dev.multipaxos.wire.peer.Envelope;
@@ -189,10 +190,12 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
             long due = (nowNanos - tickedNanos) / tickNanos;
             tickedNanos += due * tickNanos;
             sendHeartbeatsIfDue();
-            catalog.turn(due > 0);
+            if (catalog.wantsTurn() || due > 0) {
+                OutOfLine.run(() -> catalog.turn(due > 0));
+            }
             turnGroups();
             if (due > 0) {
-                tick(due);
+                OutOfLine.run(() -> tick(due));
             }
             push();
             window.onBusy(parts.time().nanoTime() - startNanos);
@@ -239,9 +242,12 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     }
 
     private void sendHeartbeatsIfDue() {
-        if (nowNanos - lastHeartbeatNanos < heartbeatNanos - tickNanos / 2) {
-            return;
+        if (nowNanos - lastHeartbeatNanos >= heartbeatNanos - tickNanos / 2) {
+            OutOfLine.run(this::sendHeartbeats);
         }
+    }
+
+    private void sendHeartbeats() {
         lastHeartbeatNanos = nowNanos;
         visitNanos = heartbeatNanos * Math.min(peers.lagHeartbeats(), 1 + tickScheduler.awake() / CHEAP_VISITS);
         DiskSpace space = parts.journal().space();

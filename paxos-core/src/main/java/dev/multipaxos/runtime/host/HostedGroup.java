@@ -22,6 +22,7 @@ import dev.multipaxos.runtime.store.LostData;
 import dev.multipaxos.runtime.store.StoreLifecycle;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.OutOfLine;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
@@ -469,7 +470,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         }
         NodeLog.setLogContext(this);
         try {
-            run.turn();
+            OutOfLine.run(run::turn);
         } catch (RuntimeException | Error e) {
             fail(e);
         }
@@ -502,7 +503,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         }
         NodeLog.setLogContext(this);
         try {
-            return run.visit();
+            return OutOfLine.get(run::visit);
         } catch (RuntimeException | Error e) {
             fail(e);
             return false;

@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.host;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.util.OutOfLine;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.peer.ControlMessage;
@@ -74,7 +75,7 @@ final class SlotPaths implements PeerFrames {
         isHandled = path != null
                 && Placement.hostOf(envelope.from()) == sender
                 && hosts.admitsStorage(sender, envelope)
-                && path.offer(envelope, message);
+                && OutOfLine.get(() -> path.offer(envelope, message));
     }
 
     @Override

@@ -18,6 +18,7 @@ import dev.multipaxos.runtime.membership.SeedSearch;
 import dev.multipaxos.runtime.monitoring.HealthLog;
 import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.startup.SeedCheck;
+import dev.multipaxos.util.OutOfLine;
 import dev.multipaxos.wire.BootstrapConfig;
 import org.jspecify.annotations.Nullable;
 
@@ -142,7 +143,10 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
         }
         loop.deliverEvents(true);
         loop.pollMonitors();
-        tick();
+        long nowNanos = loop.nowNanos();
+        if (nowNanos - tickedNanos >= tickNanos || nowNanos - checkedNanos >= CHECK_INTERVAL_NANOS) {
+            OutOfLine.run(this::tick);
+        }
         loop.submitAndFlush();
         applyWakeup.set(loop.reportedExecuted());
     }

@@ -2,8 +2,8 @@ package dev.multipaxos.runtime.node;
 
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.loop.OutOfLine;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.util.OutOfLine;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -4,6 +4,7 @@ import dev.multipaxos.ranges.proto.RangesProto.Batch;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.wire.Messages;
+import dev.multipaxos.util.OutOfLine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -49,7 +50,8 @@ public final class BatchingGroups implements Groups {
     }
 
     private CompletableFuture<Response> call(Target target, Request request) {
-        return isBatchable(request) ? lanes.computeIfAbsent(target, Lane::new).add(request) : send(target, request);
+        return OutOfLine.get(() ->
+                isBatchable(request) ? lanes.computeIfAbsent(target, Lane::new).add(request) : send(target, request));
     }
 
     private static boolean isBatchable(Request request) {
@@ -63,7 +65,8 @@ public final class BatchingGroups implements Groups {
 
     private CompletableFuture<Response> send(Target target, Request request) {
         Reach reach = target.reach();
-        return reach == null ? groups.propose(target.range(), request) : groups.read(target.range(), reach, request);
+        return OutOfLine.get(() ->
+                reach == null ? groups.propose(target.range(), request) : groups.read(target.range(), reach, request));
     }
 
     /** The requests for one target. Requests are sent and futures are completed without holding the lock. */

@@ -20,6 +20,7 @@ import dev.multipaxos.ranges.proto.RangesProto.Version;
 import dev.multipaxos.ranges.wire.Parts;
 import dev.multipaxos.ranges.wire.Span;
 import dev.multipaxos.util.Completions;
+import dev.multipaxos.util.OutOfLine;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -83,7 +84,7 @@ final class Commit {
      * stale again, so the repetition sends the same operations. The ranges certify them anew.
      */
     CompletableFuture<Outcome> run() {
-        return runOnce()
+        return OutOfLine.get(this::runOnce)
                 .thenCompose(outcome ->
                         outcome.response().getStatus() == Status.LATE ? runOnce() : completedFuture(outcome));
     }

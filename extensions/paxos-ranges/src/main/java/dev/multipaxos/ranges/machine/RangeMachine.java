@@ -11,6 +11,7 @@ import dev.multipaxos.ranges.proto.RangesProto.Version;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Messages;
 import dev.multipaxos.ranges.wire.Span;
+import dev.multipaxos.util.OutOfLine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
@@ -64,10 +65,12 @@ public final class RangeMachine implements StateMachine<Request, Response> {
         Response response;
         if (command.hasBatch()) {
             Response.Builder all = Messages.response(Status.OK);
-            command.getBatch().getRequestsList().forEach(one -> all.addBatch(applyOne(logTime, one)));
+            for (Request one : command.getBatch().getRequestsList()) {
+                all.addBatch(OutOfLine.get(() -> applyOne(logTime, one)));
+            }
             response = all.build();
         } else {
-            response = applyOne(logTime, command);
+            response = OutOfLine.get(() -> applyOne(logTime, command));
         }
         state.collect();
         reportSize();
@@ -168,11 +171,12 @@ public final class RangeMachine implements StateMachine<Request, Response> {
     @Override
     public Response query(Request query) {
         if (!query.hasBatch()) {
-            return queryOne(query);
+            return OutOfLine.get(() -> queryOne(query));
         }
         Response.Builder all = Messages.response(Status.OK);
         for (int i = 0, bytes = 0; i < query.getBatch().getRequestsCount() && bytes < Reads.PAGE_BYTES; i++) {
-            Response response = queryOne(query.getBatch().getRequests(i));
+            Request one = query.getBatch().getRequests(i);
+            Response response = OutOfLine.get(() -> queryOne(one));
             all.addBatch(response);
             bytes += response.getSerializedSize();
         }

@@ -1,6 +1,7 @@
 package dev.multipaxos.ranges.wire;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.multipaxos.ranges.proto.RangesProto.Keys;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -26,7 +27,7 @@ public record Span(ByteString start, ByteString end) {
 
     /** {@return the span of one key} */
     public static Span of(ByteString key) {
-        return new Span(key, key.concat(ZERO));
+        return new Span(key, concat(key, ZERO));
     }
 
     public static Span of(Keys keys) {
@@ -48,6 +49,14 @@ public record Span(ByteString start, ByteString end) {
             same++;
         }
         return same;
+    }
+
+    /** Joins two parts of a key in one array. {@link ByteString#concat} can return a rope, which is slow to compare. */
+    public static ByteString concat(ByteString first, ByteString second) {
+        byte[] both = new byte[first.size() + second.size()];
+        first.copyTo(both, 0);
+        second.copyTo(both, first.size());
+        return UnsafeByteOperations.unsafeWrap(both);
     }
 
     public Keys toKeys() {

@@ -2,6 +2,7 @@ package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.transport.netty.io.HostPort;
+import dev.multipaxos.util.OutOfLine;
 import dev.multipaxos.wire.ErrorCode;
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -207,7 +208,7 @@ public final class ClientRuntime {
     void handle(Runnable handler) {
         depth++;
         try {
-            handler.run();
+            OutOfLine.run(handler);
         } finally {
             depth--;
         }

@@ -68,11 +68,15 @@ public record Frame(byte kind, Bytes body) {
         crc.update(kind);
         crc.update(head.array(), head.offset(), head.length());
         crc.update(body.array(), body.offset(), body.length());
-        out.writeInt(OVERHEAD_BYTES + head.length() + body.length());
-        out.writeInt((int) crc.getValue());
-        out.writeByte(kind);
-        out.writeBytes(head.array(), head.offset(), head.length());
-        out.writeBytes(body.array(), body.offset(), body.length());
+        // The buffer grows once. With a write method for each part, the JIT compiler inlines the allocator five times.
+        int bytes = wireBytes(head.length() + body.length());
+        int start = out.ensureWritable(bytes).writerIndex();
+        int payload = start + wireBytes(0);
+        out.setLong(start, (long) (bytes - LENGTH_BYTES) << Integer.SIZE | crc.getValue());
+        out.setByte(payload - 1, kind);
+        out.setBytes(payload, head.array(), head.offset(), head.length());
+        out.setBytes(payload + head.length(), body.array(), body.offset(), body.length());
+        out.writerIndex(start + bytes);
     }
 
     /** {@return a buffer that holds one frame} */

@@ -1,6 +1,7 @@
 package dev.multipaxos.transport.netty.io;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.util.OutOfLine;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -115,6 +116,10 @@ public final class WriteQueue {
     }
 
     public Offer offer(Bytes head, Bytes body) {
+        return OutOfLine.get(() -> append(head, body));
+    }
+
+    private Offer append(Bytes head, Bytes body) {
         boolean holds = isHolding; // Read first, because a new channel is set before the holding ends.
         Channel to = channel;
         if (to == null && !holds) {
@@ -147,7 +152,7 @@ public final class WriteQueue {
         }
         pending = null;
         lastTurnBytes = Math.max(BUFFER_BYTES_MIN, Math.min(BUFFER_BYTES_MAX, full.readableBytes()));
-        writeBuffer(full);
+        OutOfLine.run(() -> writeBuffer(full));
     }
 
     /**

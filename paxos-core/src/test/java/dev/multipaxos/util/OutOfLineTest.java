@@ -1,4 +1,4 @@
-package dev.multipaxos.runtime.loop;
+package dev.multipaxos.util;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -24,5 +24,14 @@ class OutOfLineTest {
                     throw error;
                 }))
                 .isSameAs(error);
+        assertThatThrownBy(() -> OutOfLine.get(() -> {
+                    throw error;
+                }))
+                .isSameAs(error);
+    }
+
+    @Test
+    void a_step_returns_its_result() {
+        assertThat(OutOfLine.get(Thread::currentThread)).isSameAs(Thread.currentThread());
     }
 }
