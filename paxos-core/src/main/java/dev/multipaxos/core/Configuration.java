@@ -1,12 +1,12 @@
 package dev.multipaxos.core;
 
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntToLongFunction;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -48,12 +48,18 @@ public final class Configuration {
      * @param voters the members, with positive and distinct node ids, in any order
      */
     public Configuration(Quorums quorums, List<Voter> voters) {
-        this.members = voters.stream().mapToInt(Voter::node).sorted().toArray();
+        this.members = new int[voters.size()];
+        Set<String> zoneNames = new HashSet<>();
+        for (int i = 0; i < members.length; i++) {
+            members[i] = voters.get(i).node();
+            zoneNames.add(voters.get(i).zone());
+        }
+        Arrays.sort(members);
         this.storages = new long[members.length];
         this.zones = new String[members.length];
         this.quorums = quorums;
-        long counted = voters.stream().map(Voter::zone).distinct().count();
-        boolean zoned = voters.stream().noneMatch(voter -> voter.zone().isEmpty());
+        int counted = zoneNames.size();
+        boolean zoned = !zoneNames.contains("");
         if (!zoned && counted > 1) {
             throw new IllegalArgumentException("some members have a zone, and some have none: " + voters);
         }
@@ -115,14 +121,20 @@ public final class Configuration {
 
     /** {@return the members, in ascending order of ids} */
     public List<Voter> voters() {
-        return IntStream.range(0, members.length)
-                .mapToObj(index -> new Voter(members[index], storages[index], zones[index]))
-                .toList();
+        Voter[] voters = new Voter[members.length];
+        for (int i = 0; i < members.length; i++) {
+            voters[i] = new Voter(members[i], storages[i], zones[i]);
+        }
+        return List.of(voters);
     }
 
     /** {@return the members' ids, ascending} */
     public Set<Integer> nodes() {
-        return IntStream.of(members).boxed().collect(Collectors.toCollection(TreeSet::new));
+        Set<Integer> nodes = new TreeSet<>();
+        for (int member : members) {
+            nodes.add(member);
+        }
+        return nodes;
     }
 
     /** {@return whether the members have zones, in which case quorums count zones} */

@@ -1,6 +1,8 @@
 package dev.multipaxos.core;
 
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A protocol message between the members of one group. Losing, duplicating, delaying or reordering a message can delay
@@ -136,6 +138,17 @@ public sealed interface Message {
         public void deliverTo(Handler handler, int from, Effects effects) {
             handler.onPrepare(from, this, effects);
         }
+
+        // A starting member calls this method, and the generated one is slow to link (docs/decisions/0099).
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Prepare that && ballot.equals(that.ballot) && fromSlot == that.fromSlot && resumeAt == that.resumeAt && releases.equals(that.releases);
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(ballot, fromSlot, resumeAt, releases);
+        }
     }
 
     /**
@@ -225,6 +238,17 @@ public sealed interface Message {
         public void deliverTo(Handler handler, int from, Effects effects) {
             handler.onPromise(from, this, effects);
         }
+
+        // A starting member calls this method, and the generated one is slow to link (docs/decisions/0099).
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Promise that && ballot.equals(that.ballot) && fromSlot == that.fromSlot && coveredFrom == that.coveredFrom && coveredTo == that.coveredTo && entries.equals(that.entries) && chosenUpTo == that.chosenUpTo && clearedUpTo == that.clearedUpTo && unknown.equals(that.unknown) && more == that.more;
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(ballot, fromSlot, coveredFrom, coveredTo, entries, chosenUpTo, clearedUpTo, unknown, more);
+        }
     }
 
     /**
@@ -272,6 +296,17 @@ public sealed interface Message {
         @Override
         public void deliverTo(Handler handler, int from, Effects effects) {
             handler.onAccepted(from, this, effects);
+        }
+
+        // A starting member calls this method, and the generated one is slow to link (docs/decisions/0099).
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Accepted that && ballot.equals(that.ballot) && slots.equals(that.slots) && chosenUpTo == that.chosenUpTo;
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(ballot, slots, chosenUpTo);
         }
     }
 
@@ -352,6 +387,17 @@ public sealed interface Message {
         @Override
         public void deliverTo(Handler handler, int from, Effects effects) {
             handler.onHolds(from, this, effects);
+        }
+
+        // A starting member calls this method, and the generated one is slow to link (docs/decisions/0099).
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Holds that && upTo == that.upTo;
+        }
+
+        @Override
+        public int hashCode() {
+            return Long.hashCode(upTo);
         }
     }
 

@@ -99,6 +99,17 @@ public final class HeaderFields {
     }
 
     /**
+     * Reads an embedded message and discards its unknown fields. The caller needs no constant for the parser, so the
+     * message's classes are not loaded until such a message arrives.
+     *
+     * @param in positioned after the tag
+     * @param generated the message's generated parser
+     */
+    public static <T extends Message> T readGenerated(CodedInputStream in, Parser<T> generated) throws IOException {
+        return readMessage(in, parser(generated));
+    }
+
+    /**
      * Wraps a generated parser so that it discards unknown fields. Untrusted input then cannot use such fields to make
      * the parser allocate memory.
      */

@@ -13,7 +13,10 @@ public final class PeerText {
      */
     public static String oneLine(String text) {
         StringBuilder line = new StringBuilder(text.length());
-        text.codePoints().forEach(character -> line.appendCodePoint(isUnprintable(character) ? '?' : character));
+        for (int at = 0; at < text.length(); at = text.offsetByCodePoints(at, 1)) {
+            int character = text.codePointAt(at);
+            line.appendCodePoint(isUnprintable(character) ? '?' : character);
+        }
         return line.toString();
     }
 

@@ -24,7 +24,6 @@ public final class RegisterCodec {
     private static final int IN_COUNTING = -1;
     private static final int ZONE_MAX = 63;
 
-    private static final Parser<MembersProto.Settled> SETTLED = HeaderFields.parser(MembersProto.Settled.parser());
     private static final Parser<MembersProto.Contact> CONTACT = HeaderFields.parser(MembersProto.Contact.parser());
 
     private RegisterCodec() {}
@@ -47,7 +46,7 @@ public final class RegisterCodec {
 
     static Value.Settled settled(Bytes body) throws WireException {
         return new Value.Settled(
-                HeaderFields.slot(parse("end of a change", SETTLED, body).getVersion()));
+                HeaderFields.slot(parse("end of a change", HeaderFields.parser(MembersProto.Settled.parser()), body).getVersion()));
     }
 
     /** Encodes the membership state. */

@@ -30,6 +30,9 @@ public final class ForwardedProposals {
 
     /** Removes the calls that have completed or are no longer in flight. */
     public void forgetEnded() {
+        if (calls.isEmpty()) {
+            return;
+        }
         calls.removeIf(call -> {
             boolean gone = call.isDone() || !call.isInFlight();
             bytes -= gone ? call.payload().length() : 0;

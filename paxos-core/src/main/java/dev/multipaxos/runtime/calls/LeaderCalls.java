@@ -165,6 +165,9 @@ public final class LeaderCalls {
 
     /** Repeats the requests that are due. Called every few ticks. */
     public void retry(long nowNanos) {
+        if (pending.isEmpty()) {
+            return;
+        }
         pending.forEach((id, call) -> {
             if (call.retryNanos - nowNanos <= 0
                     && (call.target == 0 || call.target == self || isLost(call, nowNanos))) {
@@ -181,6 +184,9 @@ public final class LeaderCalls {
 
     /** Fails the calls that are past their deadline, and forgets those that have ended. Called every few ticks. */
     public void checkTimeouts(long nowNanos) {
+        if (pending.isEmpty()) {
+            return;
+        }
         pending.values().removeIf(call -> {
             if (!call.isDone() && call.deadlineNanos() - nowNanos <= 0) {
                 call.expire();

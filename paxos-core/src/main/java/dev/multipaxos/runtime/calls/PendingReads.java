@@ -282,6 +282,9 @@ public final class PendingReads {
 
     /** Retries requests that were lost, and expires reads that are past their deadline. Called every few ticks. */
     public void checkTimeouts(long nowNanos) {
+        if (waiting.isEmpty() && inFlight.isEmpty() && ready.isEmpty()) {
+            return;
+        }
         retryRequests(requestedNanos -> nowNanos - requestedNanos > retryNanos && isLost(requestedNanos, nowNanos));
         waiting.removeIf(read -> over(read, nowNanos, false));
         inFlight.values()

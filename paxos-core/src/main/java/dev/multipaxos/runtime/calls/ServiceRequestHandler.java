@@ -141,6 +141,9 @@ public final class ServiceRequestHandler {
 
     /** Abandons the requests that the service has not responded to in time. Called every few ticks. */
     public void checkTimeouts(long nowNanos) {
+        if (open.isEmpty()) {
+            return;
+        }
         open.removeIf(request -> {
             boolean isOverdue = request.deadlineNanos - nowNanos <= 0;
             if (isOverdue) {

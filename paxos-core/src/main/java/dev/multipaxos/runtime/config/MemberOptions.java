@@ -73,9 +73,10 @@ public final class MemberOptions implements Cloneable {
 
     /** {@return the problems with the options that have their own class} */
     public List<String> sectionProblems() {
-        return Stream.of(timing.problems(), limits.problems(), retention.problems())
-                .flatMap(List::stream)
-                .toList();
+        List<String> problems = new ArrayList<>(timing.problems());
+        problems.addAll(limits.problems());
+        problems.addAll(retention.problems());
+        return problems;
     }
 
     /** Makes the member an initial member. */

@@ -48,10 +48,8 @@ public record BuildFingerprint(long id, boolean isKnown) {
     private static final int END_LIST_BYTES = 12;
     private static final int END_LIST_AT = 16;
 
-    /** A jar or directory, with its modification time. */
-    private record Place(Path path, FileTime changed) {}
-
-    private static final Map<Place, Long> READ = new ConcurrentHashMap<>();
+    /** The checksum of each jar or directory, by its path and modification time. */
+    private static final Map<Map.Entry<Path, FileTime>, Long> READ = new ConcurrentHashMap<>();
 
     /**
      * Computes the fingerprint of this process. The central directory of each jar is read once per process.
@@ -64,7 +62,7 @@ public record BuildFingerprint(long id, boolean isKnown) {
         long id = crc(java + version);
         try {
             for (Path path : paths(machine)) {
-                Place place = new Place(path, Files.getLastModifiedTime(path));
+                Map.Entry<Path, FileTime> place = Map.entry(path, Files.getLastModifiedTime(path));
                 Long sum = READ.get(place);
                 if (sum == null) {
                     sum = Files.isDirectory(path) ? ofDirectory(path) : ofJar(path);

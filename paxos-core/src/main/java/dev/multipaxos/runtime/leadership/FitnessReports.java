@@ -11,7 +11,6 @@ import dev.multipaxos.wire.peer.ControlMessage.Fitness.Purpose;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -256,10 +255,14 @@ public final class FitnessReports {
     }
 
     List<Candidate> of(List<Integer> members, long nowNanos) {
-        return members.stream()
-                .map(member -> of(member, nowNanos))
-                .filter(Objects::nonNull)
-                .toList();
+        List<Candidate> known = new ArrayList<>();
+        for (int member : members) {
+            Candidate one = of(member, nowNanos);
+            if (one != null) {
+                known.add(one);
+            }
+        }
+        return known;
     }
 
     /**

@@ -144,7 +144,9 @@ public final class LeadershipTransfers {
         }
         if (!localRequests.isEmpty()) {
             localRequests.forEach(this::advance);
+            if (!localRequests.isEmpty()) {
             localRequests.removeIf(localTransferRequest -> localTransferRequest.call.isDone());
+        }
         }
     }
 

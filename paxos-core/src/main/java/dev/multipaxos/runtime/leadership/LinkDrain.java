@@ -71,7 +71,9 @@ final class LinkDrain {
     /** Advances the drain. Returns the report that the caller must send to all peers before it proposes, if any. */
     @Nullable
     Purpose advance(PeerLinks transit, long nowNanos) {
-        holds.values().removeIf(hold -> nowNanos - hold.untilNanos() >= 0);
+        if (!holds.isEmpty()) {
+            holds.values().removeIf(hold -> nowNanos - hold.untilNanos() >= 0);
+        }
         if (!isActive) {
             return null;
         }

@@ -14,7 +14,6 @@ import dev.multipaxos.wire.peer.ControlMessage.Fitness;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -49,9 +48,11 @@ public final class SlowdownDetector {
     /** A link is slow if its distance exceeds twice the usual distance by this much. */
     private static final long SLOW_LINK_NANOS = 50_000_000;
 
-    private record Key(int member, Cause cause) {
-        static final Comparator<Key> ORDER =
-                Comparator.comparingInt(Key::member).thenComparing(Key::cause);
+    private record Key(int member, Cause cause) implements Comparable<Key> {
+        @Override
+        public int compareTo(Key other) {
+            return member == other.member ? cause.compareTo(other.cause) : Integer.compare(member, other.member);
+        }
     }
 
     /** A slowdown that is visible from the first time, for as long as it is renewed before the second time. */
@@ -63,7 +64,7 @@ public final class SlowdownDetector {
     private final FitnessReports reports;
     private final Batcher batcher;
     private final FitnessRules rules;
-    private final Map<Key, Finding> findings = new TreeMap<>(Key.ORDER);
+    private final Map<Key, Finding> findings = new TreeMap<>();
     private final Map<Integer, LagTracker> peerLags = new TreeMap<>();
     private final Map<Integer, Fitness.Apply> lastApplies = new TreeMap<>();
     private LongSupplier rejections;
@@ -124,7 +125,9 @@ public final class SlowdownDetector {
         nowNanos = now;
         List<Integer> members = List.copyOf(replica.register().members().nodes());
         List<Candidate> known = reports.of(members, now);
-        known.forEach(one -> checkMember(one, known));
+        for (Candidate one : known) {
+            checkMember(one, known);
+        }
         reports.machine().links().forEach((peer, link) -> {
             // Only members respond to each other's reports.
             if (members.contains(self) && members.contains(peer)) {
@@ -191,13 +194,12 @@ public final class SlowdownDetector {
     }
 
     private void compare(Cause cause, Candidate one, List<Candidate> all, BiPredicate<Candidate, Candidate> isWorse) {
-        all.stream()
-                .filter(other -> isWorse.test(one, other))
-                .findFirst()
-                .ifPresent(other -> add(
-                        SlowdownText.worse(reports, cause, one, other),
-                        PERSISTENT_WINDOWS,
-                        lingerNanos(one.member(), cause)));
+        for (Candidate other : all) {
+            if (isWorse.test(one, other)) {
+                add(SlowdownText.worse(reports, cause, one, other), PERSISTENT_WINDOWS, lingerNanos(one.member(), cause));
+                return;
+            }
+        }
     }
 
     /** A slow state machine shows only under load, so its finding outlasts a short pause, such as a failover. */

@@ -5,11 +5,9 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -333,10 +331,11 @@ public final class Mailbox<L> {
     /** {@return the bytes that are queued or were drained by the last turn} */
     public long bytes() {
         synchronized (this) {
-            return Stream.of(shares)
-                    .filter(Objects::nonNull)
-                    .mapToLong(share -> share.filling + share.draining)
-                    .sum();
+            long bytes = 0;
+            for (Share share : shares) {
+                bytes += share == null ? 0 : share.filling + share.draining;
+            }
+            return bytes;
         }
     }
 

@@ -33,6 +33,9 @@ public final class HealthLog {
     /** The health of a host is checked less often, because each check inspects all groups. */
     public static final long HOST_CHECK_INTERVAL_NANOS = 5 * CHECK_INTERVAL_NANOS;
 
+    /** The first check waits until a normal start is over, because it loads many classes on the event loop. */
+    private static final long FIRST_CHECK_NANOS = 5 * CHECK_INTERVAL_NANOS;
+
     /**
      * While a host has one of these problems, its warnings about unreachable hosts and leaderless groups are only
      * symptoms, and are not logged separately.
@@ -50,7 +53,7 @@ public final class HealthLog {
     private final String healthyState;
     private final long intervalNanos;
     private final Supplier<NodeHealth> health;
-    private long lastCheckNanos;
+    private long nextCheckNanos;
     private long lastLoggedNanos; // the time of the last warning, or of the last check that needed no warning
     private boolean hasWarned;
     private Set<NodeHealth.Reason> warnedOf = Set.of();
@@ -81,7 +84,7 @@ public final class HealthLog {
         this.healthyState = healthyState;
         this.intervalNanos = intervalNanos;
         this.health = health;
-        this.lastCheckNanos = nowNanos;
+        this.nextCheckNanos = nowNanos + FIRST_CHECK_NANOS;
         this.lastLoggedNanos = nowNanos;
     }
 
@@ -158,10 +161,10 @@ public final class HealthLog {
     /** {@return the line to log; null if there is none} */
     @Nullable
     String nextLine(long nowNanos) {
-        if (nowNanos - lastCheckNanos < intervalNanos) {
+        if (nowNanos - nextCheckNanos < 0) {
             return null;
         }
-        lastCheckNanos = nowNanos;
+        nextCheckNanos = nowNanos + intervalNanos;
         NodeHealth now = health.get();
         warnings(
                         now.problems().stream()

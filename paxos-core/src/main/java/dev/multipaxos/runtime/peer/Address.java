@@ -73,15 +73,17 @@ public final class Address {
      * @return the end of a sentence about the text; empty if there is no such character
      */
     public static String invisibleCharacterProblem(String text) {
-        return text.codePoints()
-                .filter(Address::isInvisible)
-                .mapToObj(found -> String.format(
+        for (int at = 0; at < text.length(); at = text.offsetByCodePoints(at, 1)) {
+            int found = text.codePointAt(at);
+            if (isInvisible(found)) {
+                return String.format(
                         Locale.ROOT,
                         "contains an invisible character, U+%04X%s: leave it out",
                         found,
-                        found == BYTE_ORDER_MARK ? ", the byte-order mark of a file" : ""))
-                .findFirst()
-                .orElse("");
+                        found == BYTE_ORDER_MARK ? ", the byte-order mark of a file" : "");
+            }
+        }
+        return "";
     }
 
     /** Unusual Unicode spaces count as invisible. Ordinary whitespace is reported separately. */

@@ -57,10 +57,7 @@ public final class BootstrapBarrier {
         this.retryNanos = retryNanos;
         this.requestedNanos = nowNanos;
         this.loggedNanos = nowNanos;
-        identity.bootstrapConfig().members().stream()
-                .map(member -> member.node())
-                .filter(node -> node != identity.node())
-                .forEach(silent::add);
+        silent.addAll(identity.otherInitialMembers());
         // A member that joins later is identified by the log, and needs no confirmation.
         this.needed = identity.isInitialMember(identity.node()) ? needed(silent.size()) : 0;
         this.done = confirmed || needed == 0;

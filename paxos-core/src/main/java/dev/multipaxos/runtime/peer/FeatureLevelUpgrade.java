@@ -73,10 +73,7 @@ public final class FeatureLevelUpgrade {
             Handshake handshake,
             Supplier<Set<Integer>> connected) {
         this.identity = identity;
-        this.others = identity.bootstrapConfig().members().stream()
-                .map(member -> member.node())
-                .filter(node -> node != identity.node())
-                .toList();
+        this.others = identity.otherInitialMembers();
         this.batchBytes = batchBytes;
         this.frameOverheadBytes = frameOverheadBytes;
         this.agreed = agreed;

@@ -8,6 +8,8 @@ import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.Envelope;
 import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.stored.RestartPoint;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -114,7 +116,23 @@ public record NodeIdentity(
 
     /** {@return whether a node is an initial member} */
     public boolean isInitialMember(int id) {
-        return bootstrapConfig.members().stream().anyMatch(member -> member.node() == id);
+        for (BootstrapConfig.InitialMember member : bootstrapConfig.members()) {
+            if (member.node() == id) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** {@return the ids of the initial members except this node, ascending} */
+    List<Integer> otherInitialMembers() {
+        List<Integer> others = new ArrayList<>();
+        for (BootstrapConfig.InitialMember member : bootstrapConfig.members()) {
+            if (member.node() != node()) {
+                others.add(member.node());
+            }
+        }
+        return List.copyOf(others);
     }
 
     /** {@return how the operator replaces a member of this group} */

@@ -435,7 +435,9 @@ public final class TransferJob implements Job, LogReader.Transfers {
             queue.clear();
         }
         long now = time.nanoTime();
-        taken.forEach(task -> task.run(now));
+        for (Task task : taken) {
+            task.run(now);
+        }
         sender.step(now);
         receiver.step(now);
         retry.step(now);

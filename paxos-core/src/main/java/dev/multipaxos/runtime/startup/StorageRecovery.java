@@ -126,7 +126,7 @@ public final class StorageRecovery {
         JournalMetadata journalMetadata = journal.journalMetadata();
         BootstrapCheck bootstrapCheck =
                 hasVoted ? initialBootstrap : initialBootstrap.corrected(journalMetadata.pinned());
-        if (!bootstrapCheck.equals(initialBootstrap)) {
+        if (!bootstrapCheck.record().equals(initialBootstrap.record())) {
             replaceBootstrapConfig(bootstrapCheck, journalMetadata);
             execution.identity().bindTo(opened.storageId(), bootstrapCheck.cluster());
             execution.members().replaceBootstrapConfig(ProtocolNumbers.configuration(bootstrapCheck.record()));

@@ -1,7 +1,6 @@
 package dev.multipaxos.wire.client;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.HeaderFields;
@@ -27,8 +26,6 @@ public record FeedResponse(
         int nextIndex,
         List<StoredCursor> cursors) {
     private static final long MAGIC = 0x5061786f46656564L;
-    private static final Parser<MetadataProto.FeedResponse> PARSER =
-            HeaderFields.parser(MetadataProto.FeedResponse.parser());
 
     /** The outcomes of a request. */
     public enum Outcome {
@@ -81,7 +78,7 @@ public record FeedResponse(
         String unknown = "the member's response is not from a change feed: every member needs feature level 10";
         MetadataProto.FeedResponse proto;
         try {
-            proto = PARSER.parseFrom(bytes.array(), bytes.offset(), bytes.length());
+            proto = HeaderFields.parser(MetadataProto.FeedResponse.parser()).parseFrom(bytes.array(), bytes.offset(), bytes.length());
         } catch (InvalidProtocolBufferException e) {
             return failed(Outcome.UNAVAILABLE, unknown);
         }

@@ -7,7 +7,9 @@ import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.Contact;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A message between members that bypasses the consensus protocol. These messages forward commands and reads on behalf
@@ -184,6 +186,17 @@ public sealed interface ControlMessage {
     record DiskFull(String why, long usableBytes, boolean isLow) implements ControlMessage {
         public DiskFull(String why) {
             this(why, 0, false);
+        }
+
+        // A starting member calls this method, and the generated one is slow to link (docs/decisions/0099).
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof DiskFull that && why.equals(that.why) && usableBytes == that.usableBytes && isLow == that.isLow;
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(why, usableBytes, isLow);
         }
     }
 

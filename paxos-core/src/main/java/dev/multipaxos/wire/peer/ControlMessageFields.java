@@ -2,7 +2,6 @@ package dev.multipaxos.wire.peer;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.Parser;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.Body;
 import dev.multipaxos.wire.HeaderFields;
@@ -20,28 +19,6 @@ import java.util.OptionalLong;
  * handles the snapshot transfer messages.
  */
 final class ControlMessageFields {
-    private static final Parser<PeerProto.Forward> FORWARD = HeaderFields.parser(PeerProto.Forward.parser());
-    private static final Parser<PeerProto.ForwardReceipt> FORWARD_RECEIPT =
-            HeaderFields.parser(PeerProto.ForwardReceipt.parser());
-    private static final Parser<PeerProto.ForwardRefused> FORWARD_REFUSED =
-            HeaderFields.parser(PeerProto.ForwardRefused.parser());
-    private static final Parser<PeerProto.ReadIndex> READ_INDEX = HeaderFields.parser(PeerProto.ReadIndex.parser());
-    private static final Parser<PeerProto.ReadIndexReply> READ_INDEX_REPLY =
-            HeaderFields.parser(PeerProto.ReadIndexReply.parser());
-
-    private static final Parser<PeerProto.TransferLeadership> TRANSFER_LEADERSHIP =
-            HeaderFields.parser(PeerProto.TransferLeadership.parser());
-    private static final Parser<PeerProto.TransferLeadershipRefused> TRANSFER_LEADERSHIP_REFUSED =
-            HeaderFields.parser(PeerProto.TransferLeadershipRefused.parser());
-    private static final Parser<PeerProto.DiskFull> DISK_FULL = HeaderFields.parser(PeerProto.DiskFull.parser());
-    private static final Parser<PeerProto.ReplicaDigest> REPLICA_DIGEST =
-            HeaderFields.parser(PeerProto.ReplicaDigest.parser());
-    private static final Parser<PeerProto.PinRequest> PIN_REQUEST = HeaderFields.parser(PeerProto.PinRequest.parser());
-    private static final Parser<PeerProto.PinReply> PIN_REPLY = HeaderFields.parser(PeerProto.PinReply.parser());
-
-    private static final Parser<MembersProto.ChangeRequest> CHANGE_REQUEST =
-            HeaderFields.parser(MembersProto.ChangeRequest.parser());
-    private static final Parser<MembersProto.Progress> PROGRESS = HeaderFields.parser(MembersProto.Progress.parser());
 
     private ControlMessageFields() {}
 
@@ -169,7 +146,7 @@ final class ControlMessageFields {
     static ControlMessage read(int kind, CodedInputStream in, Body body) throws IOException {
         switch (kind) {
             case PeerHead.FORWARD_FIELD_NUMBER -> {
-                PeerProto.Forward forward = HeaderFields.readMessage(in, FORWARD);
+                PeerProto.Forward forward = HeaderFields.readGenerated(in, PeerProto.Forward.parser());
                 return new ControlMessage.Forward(
                         forward.getId(),
                         body.take(forward.getBodyBytes()),
@@ -178,14 +155,14 @@ final class ControlMessageFields {
                         forward.getPriority());
             }
             case PeerHead.FORWARD_RECEIPT_FIELD_NUMBER -> {
-                PeerProto.ForwardReceipt receipt = HeaderFields.readMessage(in, FORWARD_RECEIPT);
+                PeerProto.ForwardReceipt receipt = HeaderFields.readGenerated(in, PeerProto.ForwardReceipt.parser());
                 return new ControlMessage.ForwardReceipt(
                         receipt.getId(),
                         HeaderFields.notNegative("a sequence", receipt.getFirstRefused()),
                         HeaderFields.notNegative("a sequence", receipt.getLastRefused()));
             }
             case PeerHead.FORWARD_REFUSED_FIELD_NUMBER -> {
-                PeerProto.ForwardRefused refused = HeaderFields.readMessage(in, FORWARD_REFUSED);
+                PeerProto.ForwardRefused refused = HeaderFields.readGenerated(in, PeerProto.ForwardRefused.parser());
                 if (refused.getSequence() != 0) {
                     return new ControlMessage.CommandRefused(
                             -refused.getId(),
@@ -198,10 +175,10 @@ final class ControlMessageFields {
             }
             case PeerHead.READ_INDEX_FIELD_NUMBER -> {
                 return new ControlMessage.ReadIndex(
-                        HeaderFields.readMessage(in, READ_INDEX).getId());
+                        HeaderFields.readGenerated(in, PeerProto.ReadIndex.parser()).getId());
             }
             case PeerHead.READ_INDEX_REPLY_FIELD_NUMBER -> {
-                PeerProto.ReadIndexReply reply = HeaderFields.readMessage(in, READ_INDEX_REPLY);
+                PeerProto.ReadIndexReply reply = HeaderFields.readGenerated(in, PeerProto.ReadIndexReply.parser());
                 return new ControlMessage.ReadIndexReply(
                         reply.getId(),
                         reply.getReady(),
@@ -210,30 +187,30 @@ final class ControlMessageFields {
             }
             case PeerHead.TRANSFER_LEADERSHIP_FIELD_NUMBER -> {
                 return new ControlMessage.TransferLeadership(
-                        leader(HeaderFields.readMessage(in, TRANSFER_LEADERSHIP).getTo()));
+                        leader(HeaderFields.readGenerated(in, PeerProto.TransferLeadership.parser()).getTo()));
             }
             case PeerHead.TRANSFER_LEADERSHIP_REFUSED_FIELD_NUMBER -> {
-                PeerProto.TransferLeadershipRefused refused = HeaderFields.readMessage(in, TRANSFER_LEADERSHIP_REFUSED);
+                PeerProto.TransferLeadershipRefused refused = HeaderFields.readGenerated(in, PeerProto.TransferLeadershipRefused.parser());
                 return new ControlMessage.TransferLeadershipRefused(
                         leader(refused.getTo()), PeerText.oneLine(refused.getWhy()));
             }
             case PeerHead.DISK_FULL_FIELD_NUMBER -> {
-                PeerProto.DiskFull full = HeaderFields.readMessage(in, DISK_FULL);
+                PeerProto.DiskFull full = HeaderFields.readGenerated(in, PeerProto.DiskFull.parser());
                 return new ControlMessage.DiskFull(
                         PeerText.oneLine(full.getWhy()),
                         HeaderFields.notNegative("the free space", full.getUsableBytes()),
                         full.getLow());
             }
             case PeerHead.REPLICA_DIGEST_FIELD_NUMBER -> {
-                return digest(HeaderFields.readMessage(in, REPLICA_DIGEST));
+                return digest(HeaderFields.readGenerated(in, PeerProto.ReplicaDigest.parser()));
             }
             case PeerHead.PIN_REQUEST_FIELD_NUMBER -> {
-                HeaderFields.readMessage(in, PIN_REQUEST);
+                HeaderFields.readGenerated(in, PeerProto.PinRequest.parser());
                 return new ControlMessage.PinRequest();
             }
             case PeerHead.PIN_REPLY_FIELD_NUMBER -> {
                 return new ControlMessage.PinReply(
-                        HeaderFields.readMessage(in, PIN_REPLY).getStorageId());
+                        HeaderFields.readGenerated(in, PeerProto.PinReply.parser()).getStorageId());
             }
             case PeerHead.CONTACTS_FIELD_NUMBER -> {
                 int outer = HeaderFields.enterMessage(in);
@@ -243,11 +220,11 @@ final class ControlMessageFields {
             }
             case PeerHead.CHANGE_REQUEST_FIELD_NUMBER -> {
                 return new ControlMessage.ChangeMembers(
-                        RegisterCodec.changeRequest(HeaderFields.readMessage(in, CHANGE_REQUEST)));
+                        RegisterCodec.changeRequest(HeaderFields.readGenerated(in, MembersProto.ChangeRequest.parser())));
             }
             case PeerHead.PROGRESS_FIELD_NUMBER -> {
                 return new ControlMessage.ChangeProgress(
-                        RegisterCodec.progress(HeaderFields.readMessage(in, PROGRESS)));
+                        RegisterCodec.progress(HeaderFields.readGenerated(in, MembersProto.Progress.parser())));
             }
             case PeerHead.FITNESS_FIELD_NUMBER -> {
                 return FitnessFields.read(in);

@@ -13,8 +13,6 @@ import java.io.IOException;
 /** Encodes and decodes the messages of flow control in the headers of frames between members. */
 final class LinkFields {
     private static final Parser<PeerProto.Probe> PROBE = HeaderFields.parser(PeerProto.Probe.parser());
-    private static final Parser<PeerProto.ResponsePending> RESPONSE_PENDING =
-            HeaderFields.parser(PeerProto.ResponsePending.parser());
 
     private LinkFields() {}
 
@@ -50,6 +48,6 @@ final class LinkFields {
 
     static ResponsePending readResponsePending(CodedInputStream in) throws IOException {
         return new ResponsePending(
-                HeaderFields.readMessage(in, RESPONSE_PENDING).getIsPromise());
+                HeaderFields.readGenerated(in, PeerProto.ResponsePending.parser()).getIsPromise());
     }
 }

@@ -34,19 +34,7 @@ final class MessageReader {
     private static final int VARINT = WireFormat.WIRETYPE_VARINT;
     private static final int DELIMITED = WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
-    private static final Parser<PeerProto.PreVote> PRE_VOTE = HeaderFields.parser(PeerProto.PreVote.parser());
-    private static final Parser<PeerProto.PreVoteReply> PRE_VOTE_REPLY =
-            HeaderFields.parser(PeerProto.PreVoteReply.parser());
-    private static final Parser<PeerProto.Prepare> PREPARE = HeaderFields.parser(PeerProto.Prepare.parser());
-    private static final Parser<PeerProto.Rejected> REJECTED = HeaderFields.parser(PeerProto.Rejected.parser());
     private static final Parser<PeerProto.Holds> HOLDS = HeaderFields.parser(PeerProto.Holds.parser());
-    private static final Parser<PeerProto.CatchUpRequest> CATCH_UP_REQUEST =
-            HeaderFields.parser(PeerProto.CatchUpRequest.parser());
-    private static final Parser<PeerProto.TakeOver> TAKE_OVER = HeaderFields.parser(PeerProto.TakeOver.parser());
-
-    private static final Parser<PeerProto.QuorumRead> QUORUM_READ = HeaderFields.parser(PeerProto.QuorumRead.parser());
-    private static final Parser<PeerProto.QuorumReadReply> QUORUM_READ_REPLY =
-            HeaderFields.parser(PeerProto.QuorumReadReply.parser());
 
     private MessageReader() {}
 
@@ -68,12 +56,12 @@ final class MessageReader {
                 return catchUpReply(in, body);
             }
             case PeerHead.PRE_VOTE_FIELD_NUMBER -> {
-                PeerProto.PreVote preVote = HeaderFields.readMessage(in, PRE_VOTE);
+                PeerProto.PreVote preVote = HeaderFields.readGenerated(in, PeerProto.PreVote.parser());
                 return new Message.PreVote(
                         Values.used(Values.fromProto(preVote.getBallot())), prefix(preVote.getChosenUpTo()));
             }
             case PeerHead.PRE_VOTE_REPLY_FIELD_NUMBER -> {
-                PeerProto.PreVoteReply reply = HeaderFields.readMessage(in, PRE_VOTE_REPLY);
+                PeerProto.PreVoteReply reply = HeaderFields.readGenerated(in, PeerProto.PreVoteReply.parser());
                 return new Message.PreVoteReply(
                         Values.used(Values.fromProto(reply.getBallot())),
                         reply.getGranted(),
@@ -81,7 +69,7 @@ final class MessageReader {
                         prefix(reply.getChosenUpTo()));
             }
             case PeerHead.PREPARE_FIELD_NUMBER -> {
-                PeerProto.Prepare prepare = HeaderFields.readMessage(in, PREPARE);
+                PeerProto.Prepare prepare = HeaderFields.readGenerated(in, PeerProto.Prepare.parser());
                 long fromSlot = HeaderFields.slot(prepare.getFromSlot());
                 long resumeAt = prepare.getResumeAt() == 0 ? fromSlot : HeaderFields.slot(prepare.getResumeAt());
                 if (resumeAt < fromSlot) {
@@ -95,7 +83,7 @@ final class MessageReader {
                         Values.fromProto(prepare.getReleases()));
             }
             case PeerHead.REJECTED_FIELD_NUMBER -> {
-                PeerProto.Rejected rejected = HeaderFields.readMessage(in, REJECTED);
+                PeerProto.Rejected rejected = HeaderFields.readGenerated(in, PeerProto.Rejected.parser());
                 return new Message.Rejected(Values.used(Values.fromProto(rejected.getPromised())));
             }
             case PeerHead.HOLDS_FIELD_NUMBER -> {
@@ -103,20 +91,20 @@ final class MessageReader {
                         prefix(HeaderFields.readMessage(in, HOLDS).getUpTo()));
             }
             case PeerHead.CATCH_UP_REQUEST_FIELD_NUMBER -> {
-                PeerProto.CatchUpRequest request = HeaderFields.readMessage(in, CATCH_UP_REQUEST);
+                PeerProto.CatchUpRequest request = HeaderFields.readGenerated(in, PeerProto.CatchUpRequest.parser());
                 checkRange(request.getFromSlot(), request.getToSlot());
                 return new Message.CatchUpRequest(request.getFromSlot(), request.getToSlot(), request.getInParts());
             }
             case PeerHead.TAKE_OVER_FIELD_NUMBER -> {
-                PeerProto.TakeOver wanted = HeaderFields.readMessage(in, TAKE_OVER);
+                PeerProto.TakeOver wanted = HeaderFields.readGenerated(in, PeerProto.TakeOver.parser());
                 return new Message.TakeOver(Values.used(Values.fromProto(wanted.getBallot())));
             }
             case PeerHead.QUORUM_READ_FIELD_NUMBER -> {
                 return new Message.QuorumRead(
-                        HeaderFields.readMessage(in, QUORUM_READ).getRound());
+                        HeaderFields.readGenerated(in, PeerProto.QuorumRead.parser()).getRound());
             }
             case PeerHead.QUORUM_READ_REPLY_FIELD_NUMBER -> {
-                PeerProto.QuorumReadReply reply = HeaderFields.readMessage(in, QUORUM_READ_REPLY);
+                PeerProto.QuorumReadReply reply = HeaderFields.readGenerated(in, PeerProto.QuorumReadReply.parser());
                 return new Message.QuorumReadReply(reply.getRound(), prefix(reply.getUpTo()));
             }
             default -> throw HeaderFields.unknownKind("message", kind);

@@ -4,6 +4,8 @@ import dev.multipaxos.util.AddressParts;
 import dev.multipaxos.wire.PeerText;
 import io.netty.util.NetUtil;
 import java.util.Locale;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A network address whose host name is not yet resolved.
@@ -35,13 +37,15 @@ public record HostPort(String host, int port) {
         } else if (host.indexOf(':') >= 0) {
             throw malformed(text, "has an IPv6 address without brackets, or two ports");
         }
-        int unseen = host.chars().filter(AddressParts::isInvisible).findFirst().orElse(0);
-        if (unseen != 0) { // such as the byte-order mark of a file
-            throw malformed(text, String.format(Locale.ROOT, "has an invisible character, U+%04X", unseen));
+        boolean isValid = !host.isEmpty();
+        for (int at = 0; at < host.length(); at++) {
+            char c = host.charAt(at);
+            if (AddressParts.isInvisible(c)) { // such as the byte-order mark of a file
+                throw malformed(text, String.format(Locale.ROOT, "has an invisible character, U+%04X", (int) c));
+            }
+            isValid &= !Character.isISOControl(c) && " /[]".indexOf(c) < 0;
         }
-        if (host.isEmpty()
-                || host.chars()
-                        .anyMatch(c -> c == ' ' || Character.isISOControl(c) || c == '/' || c == '[' || c == ']')) {
+        if (!isValid) {
             throw malformed(text, "has no valid host");
         }
         int port = parts.portNumber();
@@ -82,5 +86,16 @@ public record HostPort(String host, int port) {
     @Override
     public String toString() {
         return host.indexOf(':') >= 0 ? "[" + host + "]:" + port : host + ":" + port;
+    }
+
+    // A starting member calls this method, and the generated one is slow to link (docs/decisions/0099).
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof HostPort that && host.equals(that.host) && port == that.port;
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(host, port);
     }
 }
