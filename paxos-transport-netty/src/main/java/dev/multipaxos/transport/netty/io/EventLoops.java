@@ -4,6 +4,7 @@ import dev.multipaxos.spi.Transport;
 import dev.multipaxos.util.Threads;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelHandler;
@@ -52,6 +53,7 @@ public final class EventLoops implements AutoCloseable {
     private final EventLoopGroup group;
     private final ChannelFactory<? extends Channel> sockets;
     private final LongSupplier clock;
+    private final ByteBufAllocator allocator;
     private final List<Thread> started = new CopyOnWriteArrayList<>();
 
     /**
@@ -86,6 +88,12 @@ public final class EventLoops implements AutoCloseable {
         Class<? extends Channel> type = epoll ? EpollSocketChannel.class : NioSocketChannel.class;
         sockets = new ReflectiveChannelFactory<>(type);
         clock = System::nanoTime;
+        allocator = LazyPoolAllocator.ofDefaultPool(task -> {
+            Thread thread = new Thread(task, threadNames + "-buffer-pool");
+            thread.setDaemon(true);
+            started.add(thread);
+            thread.start();
+        });
     }
 
     /** Uses the given loops, outgoing sockets and clock, so that a test can control time and the network. */
@@ -94,6 +102,7 @@ public final class EventLoops implements AutoCloseable {
         this.group = group;
         this.sockets = sockets;
         this.clock = clock;
+        this.allocator = ByteBufAllocator.DEFAULT;
     }
 
     /**
@@ -168,6 +177,7 @@ public final class EventLoops implements AutoCloseable {
                 .channel(type)
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .option(ChannelOption.SO_BACKLOG, 1_024)
+                .childOption(ChannelOption.ALLOCATOR, allocator)
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .childHandler(forAccepted);
@@ -178,6 +188,7 @@ public final class EventLoops implements AutoCloseable {
         return new Bootstrap()
                 .group(loop)
                 .channelFactory(sockets)
+                .option(ChannelOption.ALLOCATOR, allocator)
                 .option(ChannelOption.TCP_NODELAY, true)
                 .option(ChannelOption.SO_KEEPALIVE, true)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) connectDeadline.toMillis())
