@@ -1,22 +1,19 @@
 package peerbench;
 
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The JVM's ahead-of-time cache, which is created by a training run of a system. The cache holds the linked classes and
  * the profiles of the methods that are worth compiling. With the option {@code aot=true}, the system's processes start
  * from this cache. These processes must run on Java 25 or later; {@code WORKER_JAVA} selects their JVM.
  *
- * <p>With {@code cds=true}, the cache is a class data sharing archive instead. It holds only classes, and works with
- * Java 17. This option also turns off Netty's Flight Recorder events, as the operations guide recommends.
+ * <p>With {@code cds=true}, the cache is a static class data sharing archive instead, as the launchers create it. It
+ * holds only classes, and works with Java 17. The processes differ from the default ones only in the archive.
  */
 final class AotCache {
     private static final double TRAINING_SECONDS = 15;
@@ -41,26 +38,35 @@ final class AotCache {
         return Boolean.parseBoolean(options.get("aot")) || Boolean.parseBoolean(options.get("cds"));
     }
 
-    /** {@return the JVM flags that use the cache, or that create it if it does not exist} */
+    /** {@return whether the JVM refuses the cache if it is started with {@code --add-opens}} */
+    static boolean forbidsOpens(Env env) {
+        return env.flag("aot", false) && !env.flag("cds", false);
+    }
+
+    /** {@return the JVM flags that use the cache, or that record a training run if it does not exist} */
     List<String> flags() {
         if (holdsOnlyClasses) {
-            String flag = Files.exists(file) ? "-XX:SharedArchiveFile=" : "-XX:ArchiveClassesAtExit=";
-            // Turn off the JVM's log, because the benchmark uses standard output for its own messages.
-            return List.of(flag + file, "-Xlog:disable", "-Dio.netty.jfr.enabled=false");
+            return Files.exists(file)
+                    ? List.of("-XX:SharedArchiveFile=" + file, "-Xshare:on") // Fail instead of ignoring the archive.
+                    : List.of("-XX:DumpLoadedClassList=" + classList());
         }
         return List.of((Files.exists(file) ? "-XX:AOTCache=" : "-XX:AOTCacheOutput=") + file);
     }
 
-    /** Returns a class path of JARs only, because classes in directories cannot be cached. */
-    String classPath() throws IOException {
-        try (Stream<Path> own = Files.list(target);
-                Stream<Path> libraries = Files.list(target.resolve("lib"))) {
-            return Stream.concat(own, libraries)
-                    .map(Path::toString)
-                    .filter(name -> name.endsWith(".jar"))
-                    .sorted()
-                    .collect(Collectors.joining(File.pathSeparator));
-        }
+    private Path classList() {
+        return target.resolve("worker.classlist");
+    }
+
+    /** Creates the class archive from the list that the training run has written. */
+    private void dump(Cluster cluster) throws Exception {
+        List<String> command = List.of(
+                System.getProperty("worker.java", System.getProperty("java.home") + "/bin/java"),
+                "-Xshare:dump",
+                "-XX:SharedClassListFile=" + classList(),
+                "-XX:SharedArchiveFile=" + file,
+                "-cp",
+                cluster.classPath());
+        new Proc(command, cluster.log, false).process.waitFor();
     }
 
     /** Recreates the variant's cache, if it uses one, by running the system under load in a single process. */
@@ -76,6 +82,9 @@ final class AotCache {
             cluster.loader.ask("load w512 0 " + TRAINING_SECONDS + " -", TRAINING_SECONDS + 60);
             cluster.loader.tell("quit");
             cluster.loader.process.waitFor(60, TimeUnit.SECONDS);
+            if (cache.holdsOnlyClasses) {
+                cache.dump(cluster);
+            }
             if (!Files.exists(cache.file)) {
                 throw new IOException(
                         "the JVM did not create " + cache.file + " (aot=true needs Java 25); see " + cluster.log);

@@ -6,9 +6,9 @@ import java.io.IOException;
 import java.util.Map;
 
 /**
- * The {@code cold} measurement. It compares the throughput of newly started processes with their throughput after
- * warm-up. It then kills the leader and measures the next leader's throughput. The load starts as soon as there is a
- * leader, and the load never pauses.
+ * The {@code cold} measurement. It records the CPU time that all replicas use until the first write is acknowledged,
+ * and compares the throughput of the new processes with their throughput after warm-up. It then kills the leader and
+ * measures the next leader's throughput. The load starts after the first write, and never pauses.
  */
 final class ColdStart extends Measurement {
     private static final String LOAD = "begin w512";
@@ -27,6 +27,12 @@ final class ColdStart extends Measurement {
         try (Cluster cluster = settings.cluster(variant)) {
             long started = System.nanoTime();
             cluster.start(60);
+            long acknowledged =
+                    Long.parseLong(cluster.loader.ask("firstack 60", 70).get("nanotime"));
+            double firstCpuSeconds = cluster.replicaCpu();
+            if (acknowledged == 0) {
+                throw new IOException("no write was acknowledged in 60 s");
+            }
             cluster.loader.ask(LOAD, 10);
             double first = answered(cluster, started, FIRST_SECONDS, "n") / FIRST_SECONDS;
             answered(cluster, started, 13, "n");
@@ -36,6 +42,8 @@ final class ColdStart extends Measurement {
             double warm = answered(cluster, started, warmUp + settings.number("measure", 8), "ops");
             Map<String, String> row = row(cluster, "cold", round);
             row.put("term", Long.toString(cluster.term()));
+            put(row, "firstcpu", firstCpuSeconds);
+            put(row, "firstms", (acknowledged - started) / 1e6);
             put(row, "first", first);
             put(row, "early", early);
             put(row, "warm", warm);
