@@ -37,6 +37,18 @@ build_jar() {
   build_first "$jar" '*/src/test' "$1" package -Dmaven.test.skip=true
 }
 
+# exec_with_archive COMMAND_CLASS ARGUMENTS...: runs Java with the class archive of $jar, or without it while the
+# archive is being created. The examples read kv.archive, and pass the archive on to their child processes.
+exec_with_archive() {
+  local archive
+  archive="$(sh "$home/paxos-tools/src/main/dist/lib/class-archive.sh" locate "$java" "$jar" "$1")" || archive=
+  shift
+  if [ -f "$archive" ]; then # The JVM ignores an archive that is corrupt or outdated, and must not report that.
+    set -- "-XX:SharedArchiveFile=$archive" -XX:+VerifySharedSpaces -Xlog:all=off:stdout "$@"
+  fi
+  exec "$java" "-Dkv.archive=$archive" "$@"
+}
+
 # build_classes MODULE: compiles the module, and sets $classpath.
 build_classes() {
   local target="$home/$1/target"

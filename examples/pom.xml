@@ -114,6 +114,7 @@
                 <include>dev/multipaxos/examples/**/*.java</include>
                 <include>dev/multipaxos/sql/shell/*.java</include>
                 <include>dev/multipaxos/tools/Sql*.java</include>
+                <include>dev/multipaxos/tools/ArchiveTraining.java</include>
                 <include>dev/multipaxos/tools/CommandFailed.java</include>
                 <include>dev/multipaxos/tools/FileBackupKeys.java</include>
                 <include>dev/multipaxos/tools/Setting.java</include>

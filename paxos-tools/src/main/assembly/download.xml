@@ -20,6 +20,11 @@
       <fileMode>0644</fileMode>
     </file>
     <file>
+      <source>src/main/dist/lib/class-archive.sh</source>
+      <outputDirectory>lib</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
       <source>${project.build.directory}/completion</source>
       <outputDirectory>completion</outputDirectory>
       <destName>paxos.sh</destName>

@@ -142,7 +142,11 @@ public sealed interface Message {
         // A starting member calls this method, and the generated one is slow to link (docs/decisions/0099).
         @Override
         public boolean equals(@Nullable Object other) {
-            return other instanceof Prepare that && ballot.equals(that.ballot) && fromSlot == that.fromSlot && resumeAt == that.resumeAt && releases.equals(that.releases);
+            return other instanceof Prepare that
+                    && ballot.equals(that.ballot)
+                    && fromSlot == that.fromSlot
+                    && resumeAt == that.resumeAt
+                    && releases.equals(that.releases);
         }
 
         @Override
@@ -242,12 +246,22 @@ public sealed interface Message {
         // A starting member calls this method, and the generated one is slow to link (docs/decisions/0099).
         @Override
         public boolean equals(@Nullable Object other) {
-            return other instanceof Promise that && ballot.equals(that.ballot) && fromSlot == that.fromSlot && coveredFrom == that.coveredFrom && coveredTo == that.coveredTo && entries.equals(that.entries) && chosenUpTo == that.chosenUpTo && clearedUpTo == that.clearedUpTo && unknown.equals(that.unknown) && more == that.more;
+            return other instanceof Promise that
+                    && ballot.equals(that.ballot)
+                    && fromSlot == that.fromSlot
+                    && coveredFrom == that.coveredFrom
+                    && coveredTo == that.coveredTo
+                    && entries.equals(that.entries)
+                    && chosenUpTo == that.chosenUpTo
+                    && clearedUpTo == that.clearedUpTo
+                    && unknown.equals(that.unknown)
+                    && more == that.more;
         }
 
         @Override
         public int hashCode() {
-            return Objects.hash(ballot, fromSlot, coveredFrom, coveredTo, entries, chosenUpTo, clearedUpTo, unknown, more);
+            return Objects.hash(
+                    ballot, fromSlot, coveredFrom, coveredTo, entries, chosenUpTo, clearedUpTo, unknown, more);
         }
     }
 
@@ -301,7 +315,10 @@ public sealed interface Message {
         // A starting member calls this method, and the generated one is slow to link (docs/decisions/0099).
         @Override
         public boolean equals(@Nullable Object other) {
-            return other instanceof Accepted that && ballot.equals(that.ballot) && slots.equals(that.slots) && chosenUpTo == that.chosenUpTo;
+            return other instanceof Accepted that
+                    && ballot.equals(that.ballot)
+                    && slots.equals(that.slots)
+                    && chosenUpTo == that.chosenUpTo;
         }
 
         @Override

@@ -51,7 +51,10 @@ record VoterSet(long mask, Quorums quorums, List<Long> zones) {
     // A starting member calls this method, and the generated one is slow to link (docs/decisions/0099).
     @Override
     public boolean equals(@Nullable Object other) {
-        return other instanceof VoterSet that && mask == that.mask && quorums.equals(that.quorums) && zones.equals(that.zones);
+        return other instanceof VoterSet that
+                && mask == that.mask
+                && quorums.equals(that.quorums)
+                && zones.equals(that.zones);
     }
 
     @Override

@@ -111,7 +111,10 @@ public record BootstrapConfig(
         // A starting member calls this method, and the generated one is slow to link (docs/decisions/0099).
         @Override
         public boolean equals(@Nullable Object other) {
-            return other instanceof InitialMember that && node == that.node && address.equals(that.address) && zone.equals(that.zone);
+            return other instanceof InitialMember that
+                    && node == that.node
+                    && address.equals(that.address)
+                    && zone.equals(that.zone);
         }
 
         @Override
@@ -154,11 +157,22 @@ public record BootstrapConfig(
     // A starting member calls this method, and the generated one is slow to link (docs/decisions/0099).
     @Override
     public boolean equals(@Nullable Object other) {
-        return other instanceof BootstrapConfig that && group == that.group && alpha == that.alpha && valueBytesMax == that.valueBytesMax && frameBytesMax == that.frameBytesMax && quorumSystem.equals(that.quorumSystem) && phase1 == that.phase1 && phase2 == that.phase2 && members.equals(that.members) && Objects.equals(origin, that.origin) && name.equals(that.name);
+        return other instanceof BootstrapConfig that
+                && group == that.group
+                && alpha == that.alpha
+                && valueBytesMax == that.valueBytesMax
+                && frameBytesMax == that.frameBytesMax
+                && quorumSystem.equals(that.quorumSystem)
+                && phase1 == that.phase1
+                && phase2 == that.phase2
+                && members.equals(that.members)
+                && Objects.equals(origin, that.origin)
+                && name.equals(that.name);
     }
 
     @Override
     public int hashCode() {
-        return Objects.hash(group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, members, origin, name);
+        return Objects.hash(
+                group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, members, origin, name);
     }
 }

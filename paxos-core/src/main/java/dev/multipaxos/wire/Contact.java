@@ -65,7 +65,13 @@ public record Contact(int node, String address, long bootCount, int priority, Ki
     // A starting member calls this method, and the generated one is slow to link (docs/decisions/0099).
     @Override
     public boolean equals(@Nullable Object other) {
-        return other instanceof Contact that && node == that.node && address.equals(that.address) && bootCount == that.bootCount && priority == that.priority && kind == that.kind && zone.equals(that.zone);
+        return other instanceof Contact that
+                && node == that.node
+                && address.equals(that.address)
+                && bootCount == that.bootCount
+                && priority == that.priority
+                && kind == that.kind
+                && zone.equals(that.zone);
     }
 
     @Override

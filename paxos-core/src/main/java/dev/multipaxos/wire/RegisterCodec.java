@@ -46,7 +46,8 @@ public final class RegisterCodec {
 
     static Value.Settled settled(Bytes body) throws WireException {
         return new Value.Settled(
-                HeaderFields.slot(parse("end of a change", HeaderFields.parser(MembersProto.Settled.parser()), body).getVersion()));
+                HeaderFields.slot(parse("end of a change", HeaderFields.parser(MembersProto.Settled.parser()), body)
+                        .getVersion()));
     }
 
     /** Encodes the membership state. */

@@ -1,20 +1,26 @@
 package dev.multipaxos.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.fixtures.Launcher.Result;
 import dev.multipaxos.transport.netty.NettyOptions;
 import dev.multipaxos.transport.netty.NettyTransport;
+import java.io.File;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -35,6 +41,7 @@ class ArchiveIT {
         return Launcher.of(command)
                 .directory(directory)
                 .environment(all -> all.remove("JAVA_TOOL_OPTIONS")) // The JVM would print a notice about it.
+                .environment(all -> all.put("XDG_CACHE_HOME", "/dev/null")) // There is no place for a class archive.
                 .environment(all -> all.putAll(variables))
                 .run();
     }
@@ -68,6 +75,44 @@ class ArchiveIT {
             assertThat(result.output()).startsWith("1  " + at);
             assertThat(result.code()).isZero();
         }
+    }
+
+    @Test
+    @Tag("slow")
+    @Timeout(400)
+    void the_command_creates_a_class_archive_and_silently_ignores_one_that_is_unsafe_or_corrupt() throws IOException {
+        Path cache = directory.toRealPath().resolve("a cache");
+        Path archives = cache.resolve("multipaxos");
+        Path loaded = directory.resolve("loaded.log");
+        String command = unpacked.resolve("bin/paxos").toString();
+        Map<String, String> plain = Map.of("XDG_CACHE_HOME", cache.toString());
+        Map<String, String> logged =
+                Map.of("XDG_CACHE_HOME", cache.toString(), "JDK_JAVA_OPTIONS", "-Xlog:class+load:file=" + loaded);
+        String shared = Paxos.class.getName() + " source: shared objects file";
+
+        Result first = run(directory, plain, command, "--version");
+        assertThat(first.assertCode(0)).hasLineCount(1);
+        await().atMost(Duration.ofMinutes(5))
+                .until(() -> isOnlyAnArchive(archives.toFile().list()));
+        run(directory, logged, command, "--version").assertCode(0);
+        assertThat(Files.readString(loaded).contains(shared)).isTrue();
+
+        Files.setPosixFilePermissions(cache, PosixFilePermissions.fromString("rwxrwxrwx"));
+        run(directory, logged, command, "--version").assertCode(0);
+        assertThat(Files.readString(loaded).contains(shared)).isFalse();
+        Files.setPosixFilePermissions(cache, PosixFilePermissions.fromString("rwx------"));
+
+        File archive = archives.toFile().listFiles()[0];
+        assertThat(archive.setWritable(true)).isTrue();
+        try (RandomAccessFile file = new RandomAccessFile(archive, "rw")) {
+            file.seek(1 << 20);
+            file.write(new byte[1 << 20]);
+        }
+        assertThat(run(directory, plain, command, "--version")).isEqualTo(first);
+    }
+
+    private static boolean isOnlyAnArchive(String[] names) {
+        return names.length == 1 && names[0].endsWith(".jsa");
     }
 
     @Test

@@ -37,6 +37,7 @@ class MemberImageIT {
         ChildProcess member = image.launcher(image.entryPoint())
                 .environment(variables -> {
                     variables.putAll(Map.of("ADDRESSES", own, "OWN_ADDRESS", own, "LISTEN", own, "HTTP", http));
+                    variables.put("JDK_JAVA_OPTIONS", "-Xshare:on"); // Java fails if it cannot use the class archive.
                     variables.put("SEGMENT_BYTES", Integer.toString(1 << 20));
                 })
                 .start();

@@ -145,8 +145,8 @@ public final class LeadershipTransfers {
         if (!localRequests.isEmpty()) {
             localRequests.forEach(this::advance);
             if (!localRequests.isEmpty()) {
-            localRequests.removeIf(localTransferRequest -> localTransferRequest.call.isDone());
-        }
+                localRequests.removeIf(localTransferRequest -> localTransferRequest.call.isDone());
+            }
         }
     }
 

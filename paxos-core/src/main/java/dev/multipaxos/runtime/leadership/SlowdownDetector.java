@@ -196,7 +196,10 @@ public final class SlowdownDetector {
     private void compare(Cause cause, Candidate one, List<Candidate> all, BiPredicate<Candidate, Candidate> isWorse) {
         for (Candidate other : all) {
             if (isWorse.test(one, other)) {
-                add(SlowdownText.worse(reports, cause, one, other), PERSISTENT_WINDOWS, lingerNanos(one.member(), cause));
+                add(
+                        SlowdownText.worse(reports, cause, one, other),
+                        PERSISTENT_WINDOWS,
+                        lingerNanos(one.member(), cause));
                 return;
             }
         }

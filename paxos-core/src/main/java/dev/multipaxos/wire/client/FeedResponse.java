@@ -78,7 +78,8 @@ public record FeedResponse(
         String unknown = "the member's response is not from a change feed: every member needs feature level 10";
         MetadataProto.FeedResponse proto;
         try {
-            proto = HeaderFields.parser(MetadataProto.FeedResponse.parser()).parseFrom(bytes.array(), bytes.offset(), bytes.length());
+            proto = HeaderFields.parser(MetadataProto.FeedResponse.parser())
+                    .parseFrom(bytes.array(), bytes.offset(), bytes.length());
         } catch (InvalidProtocolBufferException e) {
             return failed(Outcome.UNAVAILABLE, unknown);
         }

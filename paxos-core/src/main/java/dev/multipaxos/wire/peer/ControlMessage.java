@@ -191,7 +191,10 @@ public sealed interface ControlMessage {
         // A starting member calls this method, and the generated one is slow to link (docs/decisions/0099).
         @Override
         public boolean equals(@Nullable Object other) {
-            return other instanceof DiskFull that && why.equals(that.why) && usableBytes == that.usableBytes && isLow == that.isLow;
+            return other instanceof DiskFull that
+                    && why.equals(that.why)
+                    && usableBytes == that.usableBytes
+                    && isLow == that.isLow;
         }
 
         @Override

@@ -174,8 +174,8 @@ final class ControlMessageFields {
                         refused.getId(), refused.getOverloaded(), leader(refused.getLeader()));
             }
             case PeerHead.READ_INDEX_FIELD_NUMBER -> {
-                return new ControlMessage.ReadIndex(
-                        HeaderFields.readGenerated(in, PeerProto.ReadIndex.parser()).getId());
+                return new ControlMessage.ReadIndex(HeaderFields.readGenerated(in, PeerProto.ReadIndex.parser())
+                        .getId());
             }
             case PeerHead.READ_INDEX_REPLY_FIELD_NUMBER -> {
                 PeerProto.ReadIndexReply reply = HeaderFields.readGenerated(in, PeerProto.ReadIndexReply.parser());
@@ -187,10 +187,12 @@ final class ControlMessageFields {
             }
             case PeerHead.TRANSFER_LEADERSHIP_FIELD_NUMBER -> {
                 return new ControlMessage.TransferLeadership(
-                        leader(HeaderFields.readGenerated(in, PeerProto.TransferLeadership.parser()).getTo()));
+                        leader(HeaderFields.readGenerated(in, PeerProto.TransferLeadership.parser())
+                                .getTo()));
             }
             case PeerHead.TRANSFER_LEADERSHIP_REFUSED_FIELD_NUMBER -> {
-                PeerProto.TransferLeadershipRefused refused = HeaderFields.readGenerated(in, PeerProto.TransferLeadershipRefused.parser());
+                PeerProto.TransferLeadershipRefused refused =
+                        HeaderFields.readGenerated(in, PeerProto.TransferLeadershipRefused.parser());
                 return new ControlMessage.TransferLeadershipRefused(
                         leader(refused.getTo()), PeerText.oneLine(refused.getWhy()));
             }
@@ -209,8 +211,8 @@ final class ControlMessageFields {
                 return new ControlMessage.PinRequest();
             }
             case PeerHead.PIN_REPLY_FIELD_NUMBER -> {
-                return new ControlMessage.PinReply(
-                        HeaderFields.readGenerated(in, PeerProto.PinReply.parser()).getStorageId());
+                return new ControlMessage.PinReply(HeaderFields.readGenerated(in, PeerProto.PinReply.parser())
+                        .getStorageId());
             }
             case PeerHead.CONTACTS_FIELD_NUMBER -> {
                 int outer = HeaderFields.enterMessage(in);
@@ -219,8 +221,8 @@ final class ControlMessageFields {
                 return addresses;
             }
             case PeerHead.CHANGE_REQUEST_FIELD_NUMBER -> {
-                return new ControlMessage.ChangeMembers(
-                        RegisterCodec.changeRequest(HeaderFields.readGenerated(in, MembersProto.ChangeRequest.parser())));
+                return new ControlMessage.ChangeMembers(RegisterCodec.changeRequest(
+                        HeaderFields.readGenerated(in, MembersProto.ChangeRequest.parser())));
             }
             case PeerHead.PROGRESS_FIELD_NUMBER -> {
                 return new ControlMessage.ChangeProgress(

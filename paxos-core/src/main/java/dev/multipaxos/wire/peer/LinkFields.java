@@ -47,7 +47,7 @@ final class LinkFields {
     }
 
     static ResponsePending readResponsePending(CodedInputStream in) throws IOException {
-        return new ResponsePending(
-                HeaderFields.readGenerated(in, PeerProto.ResponsePending.parser()).getIsPromise());
+        return new ResponsePending(HeaderFields.readGenerated(in, PeerProto.ResponsePending.parser())
+                .getIsPromise());
     }
 }

@@ -100,8 +100,8 @@ final class MessageReader {
                 return new Message.TakeOver(Values.used(Values.fromProto(wanted.getBallot())));
             }
             case PeerHead.QUORUM_READ_FIELD_NUMBER -> {
-                return new Message.QuorumRead(
-                        HeaderFields.readGenerated(in, PeerProto.QuorumRead.parser()).getRound());
+                return new Message.QuorumRead(HeaderFields.readGenerated(in, PeerProto.QuorumRead.parser())
+                        .getRound());
             }
             case PeerHead.QUORUM_READ_REPLY_FIELD_NUMBER -> {
                 PeerProto.QuorumReadReply reply = HeaderFields.readGenerated(in, PeerProto.QuorumReadReply.parser());

@@ -63,6 +63,7 @@ public final class ServerProcess implements AutoCloseable {
         }
         List<String> all = new ArrayList<>(wrapper);
         all.addAll(command);
+        all.addAll(wrapper.size() + 1, archiveOptions());
         try {
             process = new ProcessBuilder(all)
                     .directory(directory.toFile())
@@ -72,6 +73,14 @@ public final class ServerProcess implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException("cannot run " + all.get(0) + " in " + directory, e);
         }
+    }
+
+    /** Returns the options for the launcher's class archive, which may have been created after this process started. */
+    private static List<String> archiveOptions() {
+        String archive = System.getProperty("kv.archive", "");
+        return Files.isRegularFile(Path.of(archive))
+                ? List.of("-XX:SharedArchiveFile=" + archive, "-XX:+VerifySharedSpaces", "-Xlog:all=off:stdout")
+                : List.of();
     }
 
     /** {@return whether the process is running} */
