@@ -85,7 +85,11 @@ class ArchiveIT {
         Path archives = cache.resolve("multipaxos");
         Path loaded = directory.resolve("loaded.log");
         String command = unpacked.resolve("bin/paxos").toString();
-        Map<String, String> plain = Map.of("XDG_CACHE_HOME", cache.toString());
+        // At the lowest priority, the background process would starve while other tests run.
+        Path nice = Files.writeString(directory.resolve("nice"), "#!/bin/sh\nshift 2\nexec \"$@\"\n");
+        assertThat(nice.toFile().setExecutable(true)).isTrue();
+        Map<String, String> plain =
+                Map.of("XDG_CACHE_HOME", cache.toString(), "PATH", directory + ":" + System.getenv("PATH"));
         Map<String, String> logged =
                 Map.of("XDG_CACHE_HOME", cache.toString(), "JDK_JAVA_OPTIONS", "-Xlog:class+load:file=" + loaded);
         String shared = Paxos.class.getName() + " source: shared objects file";
