@@ -44,7 +44,7 @@ exec_with_archive() {
   archive="$(sh "$home/paxos-tools/src/main/dist/lib/class-archive.sh" locate "$java" "$jar" "$1")" || archive=
   shift
   if [ -f "$archive" ]; then # The JVM ignores an archive that is corrupt or outdated, and must not report that.
-    set -- "-XX:SharedArchiveFile=$archive" -XX:+VerifySharedSpaces -Xlog:all=off:stdout "$@"
+    set -- "-XX:SharedArchiveFile=$archive" -XX:+VerifySharedSpaces '-Xlog:cds*=off' "$@"
   fi
   exec "$java" "-Dkv.archive=$archive" "$@"
 }

@@ -79,7 +79,7 @@ public final class ServerProcess implements AutoCloseable {
     private static List<String> archiveOptions() {
         String archive = System.getProperty("kv.archive", "");
         return Files.isRegularFile(Path.of(archive))
-                ? List.of("-XX:SharedArchiveFile=" + archive, "-XX:+VerifySharedSpaces", "-Xlog:all=off:stdout")
+                ? List.of("-XX:SharedArchiveFile=" + archive, "-XX:+VerifySharedSpaces", "-Xlog:cds*=off")
                 : List.of();
     }
 
