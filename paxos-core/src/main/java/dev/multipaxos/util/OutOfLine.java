@@ -53,7 +53,7 @@ public final class OutOfLine {
 
     /** Rethrows an exception unchanged, even a checked exception that the step did not declare. */
     @SuppressWarnings("unchecked")
-    private static <T extends Throwable> T rethrow(Throwable thrown) throws T {
+    private static <T extends Throwable> RuntimeException rethrow(Throwable thrown) throws T {
         throw (T) thrown;
     }
 }
