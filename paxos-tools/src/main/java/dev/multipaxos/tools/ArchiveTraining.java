@@ -92,7 +92,7 @@ final class ArchiveTraining {
         List<ServerSocket> sockets = new ArrayList<>();
         try {
             while (sockets.size() < MEMBERS) {
-                sockets.add(new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1")));
+                sockets.add(new ServerSocket(0, 1, InetAddress.getByAddress(new byte[] {127, 0, 0, 1})));
             }
             return sockets.stream()
                     .map(socket -> "127.0.0.1:" + socket.getLocalPort())
