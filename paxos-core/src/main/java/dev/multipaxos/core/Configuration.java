@@ -1,7 +1,6 @@
 package dev.multipaxos.core;
 
 import java.util.Arrays;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
@@ -49,7 +48,7 @@ public final class Configuration {
      */
     public Configuration(Quorums quorums, List<Voter> voters) {
         this.members = new int[voters.size()];
-        Set<String> zoneNames = new HashSet<>();
+        Set<String> zoneNames = new TreeSet<>();
         for (int i = 0; i < members.length; i++) {
             members[i] = voters.get(i).node();
             zoneNames.add(voters.get(i).zone());
