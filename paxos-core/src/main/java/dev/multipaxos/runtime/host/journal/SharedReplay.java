@@ -44,9 +44,14 @@ final class SharedReplay implements SkippingVisitor {
         } else if (number == BootstrapConfig.CATALOG) {
             return skipping.coveredUpTo(number);
         }
+        return trimmedUpTo(number); // The replay may not reach any record of this group.
+    }
+
+    /** Returns a group's last trimmed slot, and remembers the group if it was deleted. */
+    private long trimmedUpTo(int number) {
         long trimmedUpTo = journal.storage().trimmedUpTo(number);
         if (trimmedUpTo == GroupTrim.GONE) {
-            gone.add(number); // The replay may not reach any record of this group.
+            gone.add(number);
         }
         return trimmedUpTo;
     }
@@ -97,9 +102,8 @@ final class SharedReplay implements SkippingVisitor {
         if (part != null) {
             return part;
         }
-        long trimmedUpTo = journal.storage().trimmedUpTo(number);
+        long trimmedUpTo = trimmedUpTo(number);
         if (trimmedUpTo == GroupTrim.GONE) {
-            gone.add(number);
             return null;
         }
         part = journal.part(number);
