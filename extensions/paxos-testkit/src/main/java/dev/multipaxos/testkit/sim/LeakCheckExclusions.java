@@ -38,6 +38,7 @@ final class LeakCheckExclusions {
             storage.journal.Journal *
             storage.format.BatchSummary *
             storage.format.SlotIndex *
+            storage.journal.JournalReader skipped
             storage.journal.Trimmer keepBytes
             # threads, sizes, and resources that are kept for reuse
             runtime.group.AdminService handlers
@@ -167,6 +168,7 @@ final class LeakCheckExclusions {
             transport.netty.client.connect.Reachability gateways histories
             session.CallerOverload floor
             transport.netty.client.GroupClient queued
+            transport.netty.io.LazyPoolAllocator unpooledBuffers
             runtime.group.PeerMessageDispatcher refused requests
             runtime.group.KeyRotationRequests token
             runtime.snapshot.SnapshotJob writes
