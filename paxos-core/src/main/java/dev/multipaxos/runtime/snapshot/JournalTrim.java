@@ -21,6 +21,9 @@ public final class JournalTrim {
     /** A restart reads this many bytes of the journal so quickly that skipping them is not worth a trim. */
     private static final long SKIPPED_BYTES_MIN = 4 << 20;
 
+    /** If little log is retained, a trim is worth it for the retained bytes divided by this number. */
+    private static final int SKIPPED_SHARE = 16;
+
     private final int self;
     private final Retention retention;
     private final JournalQueue storage;
@@ -210,7 +213,8 @@ public final class JournalTrim {
      * segments ({@code docs/decisions/0101}).
      */
     void onUnverifiedSnapshot() {
-        if (storage.writer().position() - trimPosition >= SKIPPED_BYTES_MIN) {
+        long bytesMin = Math.min(SKIPPED_BYTES_MIN, retention.unverifiedSnapshotLogBytes() / SKIPPED_SHARE);
+        if (storage.writer().position() - trimPosition >= bytesMin) {
             trim(true);
         }
     }

@@ -38,6 +38,8 @@ final class DurableFacts {
     private long installed; // the highest snapshot slot that the journal records as installed
     private long trimmedUpTo; // the durable trim point
     private long trimsUpTo; // the requested trim point, which may be higher than the durable trim point
+    private long skipsUpTo; // the last slot that the current replay may skip
+    private boolean hasSkipped; // whether the last start skipped slots that were not trimmed
     // Before this index, the records that belong to no slot are obsolete, because newer copies have been appended.
     private int restated;
     private final Map<Integer, PeerStorageRecord> pinned =
@@ -108,7 +110,15 @@ final class DurableFacts {
         return fresh;
     }
 
-    /** Checks that recovery found every synced record, except those that were trimmed or reported as corrupt. */
+    /** Notes that the current replay may skip the records of the slots up to {@code upTo}. */
+    void skips(long upTo) {
+        check(
+                upTo <= trimsUpTo || snapshots.covers(upTo),
+                () -> "recovery: node " + node + " skips the slots up to " + upTo + "; snapshot on disk: " + snapshots);
+        skipsUpTo = upTo;
+    }
+
+    /** Checks that recovery found every synced record, except those that were trimmed, skipped or reported as corrupt. */
     void recovered(List<JournalMatch.Found> found) {
         bootCount++;
         JournalMatch match = new JournalMatch(appended, this::isObsolete, found);
@@ -124,6 +134,12 @@ final class DurableFacts {
         appended.subList(match.end(), appended.size()).clear();
         valued.clear();
         pinned.clear();
+        List<JournalMatch.Appended> skipped = appended.subList(0, first).stream()
+                .filter(record -> record.slotTo() > trimsUpTo)
+                .toList();
+        hasSkipped = !skipped.isEmpty();
+        skipsUpTo = 0;
+        skipped.forEach(this::note); // They are still on the disk.
         found.forEach(this::note);
         corruptionReported = found.stream().anyMatch(JournalMatch.Gap.class::isInstance);
     }
@@ -135,7 +151,7 @@ final class DurableFacts {
 
     private boolean isObsolete(int index) {
         JournalMatch.Appended record = appended.get(index);
-        return record.slotTo() == 0 ? index < restated : record.slotTo() <= trimsUpTo;
+        return record.slotTo() == 0 ? index < restated : record.slotTo() <= Math.max(trimsUpTo, skipsUpTo);
     }
 
     private void note(JournalMatch.Found found) {
@@ -290,6 +306,9 @@ final class DurableFacts {
         }
         if (wasTrimmed()) {
             observer.hit(Situation.TRIMMED);
+        }
+        if (hasSkipped) {
+            observer.hit(Situation.SKIPPED_AT_START);
         }
         if (node.disk().holdsSegmentUsedAgain()) {
             observer.hit(Situation.SEGMENT_USED_AGAIN);

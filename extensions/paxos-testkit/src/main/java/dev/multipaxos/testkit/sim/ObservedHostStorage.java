@@ -62,7 +62,7 @@ final class ObservedHostStorage extends ForwardingStorage {
 
     @Override
     public void replay(RecordVisitor visitor) throws StorageException {
-        super.replay(new RecordVisitor() {
+        super.replay(new ObservingVisitor(visitor) {
             @Override
             public void record(int group, int kind, long slotFrom, long slotTo, Bytes bytes) throws IOException {
                 add(group, kind, Bytes.wrap(bytes.toArray()));

@@ -62,7 +62,14 @@ final class ObservedStorage extends ForwardingStorage {
     @Override
     public void replay(RecordVisitor visitor) throws StorageException {
         List<JournalMatch.Found> found = new ArrayList<>();
-        super.replay(new RecordVisitor() {
+        super.replay(new ObservingVisitor(visitor) {
+            @Override
+            public long coveredUpTo(int group) {
+                long covered = super.coveredUpTo(group);
+                facts.skips(covered);
+                return covered;
+            }
+
             @Override
             public void record(int group, int kind, long slotFrom, long slotTo, Bytes bytes) throws IOException {
                 found.add(new JournalMatch.Appended(kind, slotFrom, slotTo, bytes));

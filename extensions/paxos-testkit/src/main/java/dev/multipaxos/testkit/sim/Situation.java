@@ -88,6 +88,8 @@ public enum Situation {
     SNAPSHOT_FAILED,
     /** A node restored its own snapshot at a restart. */
     RESTORED_AT_START,
+    /** A restart skipped segments whose slots were covered, but not trimmed. */
+    SKIPPED_AT_START,
     /** A follower, with or without a known leader, installed a peer's snapshot. */
     INSTALLED_AS_FOLLOWER,
     /** A candidate installed a peer's snapshot. */
