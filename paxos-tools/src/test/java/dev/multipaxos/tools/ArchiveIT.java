@@ -26,6 +26,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Unpacks the distribution archive and runs it as a user would. */
 @Timeout(120)
@@ -137,6 +139,15 @@ class ArchiveIT {
 
         Files.delete(unpacked.resolve("lib/paxos.jar"));
         assertThat(run(directory, Map.of(), command, "--help").output()).contains("paxos.jar is missing");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"-XX:+UseG1GC", "-XX:+UseParallelGC"})
+    void the_environment_may_select_a_garbage_collector(String option) {
+        String command = unpacked.resolve("bin/paxos").toString();
+        assertThat(run(directory, Map.of("JAVA_TOOL_OPTIONS", option), command, "--help")
+                        .assertCode(0))
+                .contains("members");
     }
 
     @Test
