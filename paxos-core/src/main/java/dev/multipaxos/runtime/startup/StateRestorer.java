@@ -90,7 +90,8 @@ final class StateRestorer {
                     settings.node(),
                     withoutSnapshot(opened),
                     held < trimmedUpTo
-                            ? "the state up to slot " + trimmedUpTo + " must come from the other members"
+                            ? "the state up to slot " + trimmedUpTo
+                                    + " must come from the retained log or from the other members"
                             : "the log reaches back to slot " + (held + 1) + " and is executed from there",
                     e);
             return new StateAtStart(held, Snapshots.View.NONE);

@@ -357,9 +357,10 @@ public final class GroupStorage implements DurableStorage {
         if (isDamaged && !hasWarned) {
             hasWarned = true;
             LOG.warn(
-                    "the log of group \"{}\" is corrupt in {}, and no snapshot covers it, so the journal"
-                            + " cannot be trimmed. Rebuild the replica from the group's other hosts, with move(…)"
-                            + " from this host to itself",
+                    "the log of group \"{}\" is corrupt in {}. The journal cannot be trimmed while no snapshot covers"
+                            + " it or a cursor of the change feed retains it. If a cursor lags, let its consumer catch"
+                            + " up. Otherwise rebuild the replica from the group's other hosts, with move(…) from this"
+                            + " host to itself",
                     name,
                     journal.storage());
         }
