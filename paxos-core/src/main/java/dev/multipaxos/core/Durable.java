@@ -42,29 +42,30 @@ public record Durable(
         entries = List.copyOf(entries);
         UnknownSlots lost = new UnknownSlots(unknown);
         unknown = lost.ranges();
-        Invariants.check(
-                executed >= 0 && base >= executed && chosenUpTo >= base,
-                () -> "expected 0 <= executed <= base <= chosenUpTo, but executed is " + executed + ", base is " + base
-                        + " and chosenUpTo is " + chosenUpTo);
+        if (executed < 0 || base < executed || chosenUpTo < base) {
+            throw new InvariantViolation("expected 0 <= executed <= base <= chosenUpTo, but executed is " + executed
+                    + ", base is " + base + " and chosenUpTo is " + chosenUpTo);
+        }
         long expected = base;
         for (Entry entry : entries) {
-            Invariants.check(
-                    entry.slot() > expected && (entry.slot() == expected + 1 || expected >= chosenUpTo),
-                    () -> "slot " + entry.slot() + " is out of order, or an earlier slot is missing even though "
-                            + chosenUpTo + " slots are chosen");
-            Invariants.check(
-                    !promised.isBelow(entry.ballot()),
-                    () -> "slot " + entry.slot() + " was accepted at " + entry.ballot() + ", above the promise "
-                            + promised);
-            Invariants.check(
-                    lost.upTo(entry.slot()) == null,
-                    () -> "slot " + entry.slot() + " has an entry but is also marked as lost");
+            if (entry.slot() <= expected || (entry.slot() != expected + 1 && expected < chosenUpTo)) {
+                throw new InvariantViolation(
+                        "slot " + entry.slot() + " is out of order, or an earlier slot is missing even though "
+                                + chosenUpTo + " slots are chosen");
+            }
+            if (promised.isBelow(entry.ballot())) {
+                throw new InvariantViolation("slot " + entry.slot() + " was accepted at " + entry.ballot()
+                        + ", above the promise " + promised);
+            }
+            if (lost.upTo(entry.slot()) != null) {
+                throw new InvariantViolation("slot " + entry.slot() + " has an entry but is also marked as lost");
+            }
             expected = entry.slot();
         }
-        long end = expected;
-        Invariants.check(
-                end >= chosenUpTo,
-                () -> "slots " + (end + 1) + " to " + chosenUpTo + " are chosen, but have no entries");
+        if (expected < chosenUpTo) {
+            throw new InvariantViolation(
+                    "slots " + (expected + 1) + " to " + chosenUpTo + " are chosen, but have no entries");
+        }
     }
 
     /**

@@ -59,10 +59,10 @@ final class Learner {
     }
 
     void onExecuted(long slot) {
-        Invariants.check(
-                slot <= handedOut,
-                () -> "slot " + slot + " was executed, but only the slots up to " + handedOut
-                        + " were passed to the state machine");
+        if (slot > handedOut) {
+            throw new InvariantViolation("slot " + slot + " was executed, but only the slots up to " + handedOut
+                    + " were passed to the state machine");
+        }
         executed = Math.max(executed, slot);
     }
 

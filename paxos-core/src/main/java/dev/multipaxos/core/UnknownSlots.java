@@ -19,10 +19,9 @@ record UnknownSlots(List<Unknown> ranges) {
         ranges = List.copyOf(ranges);
         long last = 0;
         for (Unknown range : ranges) {
-            long before = last;
-            Invariants.check(
-                    range.first() > before && range.last() >= range.first(),
-                    () -> range + " does not come after slot " + before);
+            if (range.first() <= last || range.last() < range.first()) {
+                throw new InvariantViolation(range + " does not come after slot " + last);
+            }
             last = range.last();
         }
     }

@@ -11,16 +11,18 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -87,7 +89,7 @@ public record BuildFingerprint(long id, boolean isKnown) {
     private static Set<Path> paths(Class<?> machine) throws IOException, URISyntaxException {
         Set<Path> paths = new LinkedHashSet<>();
         for (String property : List.of("java.class.path", "jdk.module.path")) {
-            for (String element : System.getProperty(property, "").split(Pattern.quote(File.pathSeparator), -1)) {
+            for (String element : System.getProperty(property, "").split(File.pathSeparator, -1)) {
                 add(paths, Path.of(element));
             }
         }
@@ -146,10 +148,19 @@ public record BuildFingerprint(long id, boolean isKnown) {
     }
 
     private static long ofDirectory(Path directory) throws IOException {
-        List<Path> files;
-        try (Stream<Path> all = Files.walk(directory)) {
-            files = all.limit(FILES_MAX).toList();
-        }
+        List<Path> files = new ArrayList<>();
+        Files.walkFileTree(directory, new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult preVisitDirectory(Path nested, BasicFileAttributes attributes) {
+                return visitFile(nested, attributes);
+            }
+
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+                files.add(file);
+                return files.size() < FILES_MAX ? FileVisitResult.CONTINUE : FileVisitResult.TERMINATE;
+            }
+        });
         if (files.size() == FILES_MAX) {
             throw new IOException(directory + " is on the class path, and has too many files to scan");
         }

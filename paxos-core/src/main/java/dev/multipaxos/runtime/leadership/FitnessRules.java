@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.leadership;
 import dev.multipaxos.Timing;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.wire.peer.ControlMessage.Fitness;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.IntToLongFunction;
@@ -104,9 +105,8 @@ record FitnessRules(long periodNanos) {
     /** {@return the distance from a member to the nearest quorum that can choose a value} */
     static long quorumNanos(Configuration members, int from, IntToLongFunction distance) {
         IntToLongFunction nanos = member -> member == from ? 0 : distance.applyAsLong(member);
-        List<Integer> nearestFirst = members.nodes().stream()
-                .sorted(Comparator.comparingLong(nanos::applyAsLong))
-                .toList();
+        List<Integer> nearestFirst = new ArrayList<>(members.nodes());
+        nearestFirst.sort(Comparator.comparingLong(nanos::applyAsLong));
         long votes = 0;
         for (int member : nearestFirst) {
             votes |= members.bit(member);

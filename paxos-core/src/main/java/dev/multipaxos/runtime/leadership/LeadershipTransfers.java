@@ -144,9 +144,7 @@ public final class LeadershipTransfers {
         }
         if (!localRequests.isEmpty()) {
             localRequests.forEach(this::advance);
-            if (!localRequests.isEmpty()) {
-                localRequests.removeIf(localTransferRequest -> localTransferRequest.call.isDone());
-            }
+            localRequests.removeIf(localTransferRequest -> localTransferRequest.call.isDone());
         }
     }
 
@@ -241,6 +239,9 @@ public final class LeadershipTransfers {
     }
 
     public void checkTimeouts(long nowNanos) {
+        if (localRequests.isEmpty()) {
+            return;
+        }
         for (LocalTransferRequest localTransferRequest : localRequests) {
             if (localTransferRequest.call.deadlineNanos() - nowNanos <= 0) {
                 localTransferRequest.call.expire();

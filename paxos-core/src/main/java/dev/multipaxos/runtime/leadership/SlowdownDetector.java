@@ -128,12 +128,13 @@ public final class SlowdownDetector {
         for (Candidate one : known) {
             checkMember(one, known);
         }
-        reports.machine().links().forEach((peer, link) -> {
+        for (Map.Entry<Integer, DistanceTracker> link :
+                reports.machine().links().entrySet()) {
             // Only members respond to each other's reports.
-            if (members.contains(self) && members.contains(peer)) {
-                checkLink(peer, link);
+            if (members.contains(self) && members.contains(link.getKey())) {
+                checkLink(link.getKey(), link.getValue());
             }
-        });
+        }
         checkLeader(known);
         checkLoad();
         Map<Integer, Duration> lags = lags(members);
@@ -144,17 +145,21 @@ public final class SlowdownDetector {
                 visible.add(finding.slowdown());
             }
         }
-        lags.forEach((member, lag) -> {
-            Fitness report = reports.recent(member, now);
-            if (lag.toNanos() >= LAG_NANOS
-                    && report != null
-                    && report.apply().executedUpTo() < replica.slotOut() - 1 // Otherwise this member is no faster.
-                    && visible.stream().noneMatch(slowdown -> slowdown.member() == member)) {
-                visible.add(new Slowdown(
-                        member, Cause.LAGS, "member " + member + " is " + time(lag.toNanos()) + " behind"));
-            }
-        });
+        for (Map.Entry<Integer, Duration> lag : lags.entrySet()) {
+            checkLag(lag.getKey(), lag.getValue().toNanos(), visible);
+        }
         view = new View(List.copyOf(visible), lags);
+    }
+
+    /** Adds a member's lag to the visible slowdowns, unless one of them explains it. */
+    private void checkLag(int member, long lagNanos, List<Slowdown> visible) {
+        Fitness report = reports.recent(member, nowNanos);
+        if (lagNanos >= LAG_NANOS
+                && report != null
+                && report.apply().executedUpTo() < replica.slotOut() - 1 // Otherwise this member is no faster.
+                && visible.stream().noneMatch(slowdown -> slowdown.member() == member)) {
+            visible.add(new Slowdown(member, Cause.LAGS, "member " + member + " is " + time(lagNanos) + " behind"));
+        }
     }
 
     private boolean isHiddenByHang(Slowdown slowdown) {
@@ -181,8 +186,15 @@ public final class SlowdownDetector {
         } else {
             compare(Cause.DISK_SLOW, one, all, FitnessRules::writesSlower);
         }
-        List<Candidate> applying = all.stream().filter(this::hasStateMachine).toList();
-        if (applying.stream().anyMatch(other -> rules.applyHangs(one, other))) {
+        List<Candidate> applying = new ArrayList<>();
+        boolean applyHangs = false;
+        for (Candidate other : all) {
+            if (hasStateMachine(other)) {
+                applying.add(other);
+                applyHangs |= rules.applyHangs(one, other);
+            }
+        }
+        if (applyHangs) {
             add(SlowdownText.hang(reports, Cause.APPLY_HANGS, one), HANG_WINDOWS - 1, 0);
         }
         // Each command of a very slow state machine begins to look like a hang, which must not interrupt this finding.

@@ -19,6 +19,7 @@ import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.stored.Contacts;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.slf4j.Logger;
@@ -116,11 +117,10 @@ public final class MembershipMonitor {
 
     /** Omits removed members, because a node that has lost its state takes the listed nodes for its cluster. */
     private void noteContacts() {
-        List<Contact> contacts = parts.network().addresses().contacts().stream()
-                .filter(contact ->
-                        contact.node() == settings.node() || !replica.register().isRemoved(contact.node()))
-                .toList();
-        parts.storage().noteNow(new Contacts(contacts), replica.promised());
+        List<Contact> contacts = new ArrayList<>(parts.network().addresses().contacts());
+        contacts.removeIf(contact ->
+                contact.node() != settings.node() && replica.register().isRemoved(contact.node()));
+        parts.storage().noteNow(new Contacts(List.copyOf(contacts)), replica.promised());
     }
 
     private void announce(Register register, boolean isChange) {

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.membership;
 
+import dev.multipaxos.Member;
 import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.peer.Address;
@@ -11,10 +12,11 @@ import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.InstanceId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
 
 /**
  * Looks for members that are unreachable. This class contacts the addresses with which the node was configured (its
@@ -57,13 +59,17 @@ public final class SeedSearch {
      * knew when it last ran}
      */
     private static List<String> outdatedAddresses(NodeSettings<?, ?> settings, List<Contact> contacts) {
-        Set<String> known = contacts.stream()
-                .map(contact -> Address.plain(contact.address()))
-                .collect(Collectors.toSet());
-        return settings.membership().members().stream()
-                .filter(member -> member.id() != settings.node() && !known.contains(Address.plain(member.address())))
-                .map(member -> member.address())
-                .toList();
+        Set<String> known = new TreeSet<>();
+        for (Contact contact : contacts) {
+            known.add(Address.plain(contact.address()));
+        }
+        List<String> outdated = new ArrayList<>();
+        for (Member member : settings.membership().members()) {
+            if (member.id() != settings.node() && !known.contains(Address.plain(member.address()))) {
+                outdated.add(member.address());
+            }
+        }
+        return outdated;
     }
 
     /** Queries the next address if a request is due and a member is unreachable. */

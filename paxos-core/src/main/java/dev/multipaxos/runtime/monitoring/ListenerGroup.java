@@ -5,6 +5,7 @@ import dev.multipaxos.NodeListener;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.memory.OutOfMemoryGuard;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
@@ -19,11 +20,13 @@ import java.util.function.Function;
 public final class ListenerGroup<L> {
     private final List<L> listeners;
     /** The listeners' {@code stopped} methods. They are bound in advance, because the heap may be full at the stop. */
-    private final List<Consumer<Throwable>> stoppedMethods;
+    private final List<Consumer<Throwable>> stoppedMethods = new ArrayList<>();
 
     private ListenerGroup(Collection<L> listeners, Function<L, Consumer<Throwable>> stoppedMethod) {
         this.listeners = List.copyOf(listeners);
-        this.stoppedMethods = listeners.stream().map(stoppedMethod).toList();
+        for (L listener : listeners) {
+            stoppedMethods.add(stoppedMethod.apply(listener));
+        }
     }
 
     /** {@return a listener that calls all the given listeners of a node} */

@@ -21,6 +21,7 @@ import dev.multipaxos.runtime.store.Resources;
 import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.wire.stored.ProtocolBuffers;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
@@ -153,9 +154,8 @@ public final class NodeStart {
 
     /** Returns why other members cannot reach a node at its bind address, or an empty string if no problem is known. */
     static String unreachable(int node, String bind, Membership membership) {
-        List<Member> elsewhere = membership.members().stream()
-                .filter(member -> member.id() != node && !Address.isLoopback(member.address()))
-                .toList();
+        List<Member> elsewhere = new ArrayList<>(membership.members());
+        elsewhere.removeIf(member -> member.id() == node || Address.isLoopback(member.address()));
         return elsewhere.isEmpty() || !Address.isLoopback(bind)
                 ? ""
                 : "node " + node + " listens on " + bind + ", where only its own machine can reach it, but members "

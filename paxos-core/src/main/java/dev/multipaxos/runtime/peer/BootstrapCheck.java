@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.peer;
 
 import dev.multipaxos.Limits;
+import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Quorums;
@@ -124,6 +125,10 @@ public record BootstrapCheck(
         Quorums quorums =
                 majority ? Quorums.majority(count) : new Quorums(count, membership.phase1(), membership.phase2());
         String system = membership.zones().isEmpty() ? majority ? "majority" : "flexible" : BootstrapConfig.ZONES;
+        List<InitialMember> members = new ArrayList<>();
+        for (Member member : membership.members()) {
+            members.add(new InitialMember(member.id(), member.address(), member.zone()));
+        }
         return new BootstrapConfig(
                 group,
                 limits.alpha(),
@@ -132,9 +137,7 @@ public record BootstrapCheck(
                 system,
                 quorums.phase1(),
                 quorums.phase2(),
-                membership.members().stream()
-                        .map(member -> new InitialMember(member.id(), member.address(), member.zone()))
-                        .toList());
+                members);
     }
 
     /**
@@ -173,9 +176,11 @@ public record BootstrapCheck(
 
     /** {@return a copy of the record with each address rewritten by the function} */
     public static BootstrapConfig withAddresses(BootstrapConfig record, UnaryOperator<String> written) {
-        return record.withMembers(record.members().stream()
-                .map(member -> new InitialMember(member.node(), written.apply(member.address()), member.zone()))
-                .toList());
+        List<InitialMember> members = new ArrayList<>();
+        for (InitialMember member : record.members()) {
+            members.add(new InitialMember(member.node(), written.apply(member.address()), member.zone()));
+        }
+        return record.withMembers(members);
     }
 
     /** {@return whether the stored and configured records are equivalent} */

@@ -12,6 +12,7 @@ import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -84,9 +85,9 @@ public final class FeatureLevelUpgrade {
 
     /** Handles a membership change. */
     public void follow(Register register) {
-        others = register.members().nodes().stream()
-                .filter(node -> node != identity.node())
-                .toList();
+        List<Integer> nodes = new ArrayList<>(register.members().nodes());
+        nodes.remove(Integer.valueOf(identity.node()));
+        others = List.copyOf(nodes);
         due = true;
     }
 

@@ -70,10 +70,6 @@ public final class Sessions {
     /** The results of one session may take the table's free space divided by this number. */
     private static final int SHARE_DIVISOR = 4;
 
-    /** Orders sessions by the size of their results. The lowest id is the largest of a tie. */
-    private static final Comparator<Session> BY_BYTES = Comparator.<Session>comparingLong(session -> session.bytes)
-            .thenComparing(session -> session.id, Comparator.reverseOrder());
-
     private final long timeoutMillis;
     private final int window;
     private final int sessionsMax;
@@ -314,7 +310,7 @@ public final class Sessions {
         List<Session> silent = byLastUse.stream()
                 .takeWhile(session -> logTimeMillis - session.lastUseMillis > timeoutMillis / SILENT_DIVISOR)
                 .filter(session -> session.bytes > 0)
-                .sorted(BY_BYTES.reversed())
+                .sorted(byBytes().reversed())
                 .toList();
         for (int i = 0; i < silent.size() && freeBytes() <= 0; i++) {
             remove(silent.get(i));
@@ -362,7 +358,13 @@ public final class Sessions {
     }
 
     private Session largest() {
-        return byLastUse.stream().max(BY_BYTES).orElseThrow();
+        return byLastUse.stream().max(byBytes()).orElseThrow();
+    }
+
+    /** Orders sessions by the size of their results. The lowest id is the largest of a tie. */
+    private static Comparator<Session> byBytes() {
+        return Comparator.<Session>comparingLong(session -> session.bytes)
+                .thenComparing(session -> session.id, Comparator.reverseOrder());
     }
 
     /**

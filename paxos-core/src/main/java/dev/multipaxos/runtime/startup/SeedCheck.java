@@ -118,7 +118,11 @@ public final class SeedCheck implements Participation {
         if (isDue && (!hasRequested || (!confirmed && !isMember && mayStop()))) {
             hasRequested = true;
             requestedNanos = nowNanos;
-            seeds.stream().filter(awaited::add).forEach(this::sendRequest);
+            for (String seed : seeds) {
+                if (awaited.add(seed)) {
+                    sendRequest(seed);
+                }
+            }
         }
     }
 

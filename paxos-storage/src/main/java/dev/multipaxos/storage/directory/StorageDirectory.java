@@ -135,9 +135,10 @@ public final class StorageDirectory {
                     disk.describe(Manifest.FILE), "it belongs to a different storage than " + IdentityFile.FILE);
         }
         boolean trimUnfinished = checkSegments(names, listed, found);
-        List<String> journal = listed.names().stream()
-                .map(name -> names.contains(name) ? name : TailCopy.unfinished(name))
-                .toList();
+        List<String> journal = new ArrayList<>();
+        for (String name : listed.names()) {
+            journal.add(names.contains(name) ? name : TailCopy.unfinished(name));
+        }
         new KeyCheck(disk, keyring).run(journal, names, found.cluster());
         if (trimUnfinished || !names.containsAll(listed.names())) {
             // Make the manifest durable, because the previous process may have stopped before doing so. The code below
