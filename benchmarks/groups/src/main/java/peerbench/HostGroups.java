@@ -23,7 +23,7 @@ import java.util.function.Function;
 final class HostGroups implements Groups {
     private static final GroupType<CommandCounter, Bytes, Long> COUNTER =
             GroupType.of("counter", name -> new CommandCounter(), Codec.bytes(), Codec.int64());
-    private static final int CALLS_AT_ONCE = 1_024;
+    private static final int CALLS_AT_ONCE = 128; // With more, calls on a cold JVM miss their deadline.
 
     private final int id;
     private final PaxosHost host;
