@@ -131,6 +131,7 @@ class ApplyHealthTest {
         try {
             EfficiencyTrial.runOnNodes((trial, cluster) -> {
                 cluster.start();
+                cluster.pass(7 * SECOND); // The log has seen a healthy member.
                 int hung = cluster.others(cluster.leader()).get(0);
                 cluster.node(hung).applyMicros = ResourceProcess.FOREVER;
                 proposeBurst(cluster, 1);

@@ -1,6 +1,7 @@
 package dev.multipaxos.testkit.sim;
 
 import static dev.multipaxos.testkit.sim.Mutant.core;
+import static dev.multipaxos.testkit.sim.Mutant.runtime;
 import static dev.multipaxos.testkit.sim.Mutant.storage;
 
 import java.util.List;
@@ -15,6 +16,14 @@ final class PendingMutants {
 
     static List<Mutant> all() {
         return List.of(
+                runtime(
+                                "startup/JournalAtStart",
+                                "RESTART_SKIPS_INSTALLED",
+                                "a restart skips the record of an installed snapshot that its state lacks",
+                                "|| snapshot.slot() <= beginSlot;",
+                                "|| true;")
+                        .pendingAs(
+                                "a node rarely restarts with a state that covers whole segments, but not its installed snapshot"),
                 core(
                                 "SlotRanges",
                                 "GAP_IN_VOTES_SWALLOWED",

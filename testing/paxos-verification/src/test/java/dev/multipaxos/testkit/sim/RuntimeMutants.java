@@ -98,8 +98,8 @@ final class RuntimeMutants {
                         "SMALL_SESSION_GOES",
                         "when the sessions' stored results exceed the size limit, the smallest session is evicted"
                                 + " instead of the largest",
-                        "byLastUse.stream().max(BY_BYTES)",
-                        "byLastUse.stream().min(BY_BYTES)"),
+                        "byLastUse.stream().max(byBytes())",
+                        "byLastUse.stream().min(byBytes())"),
                 runtime(
                         "session/Session",
                         "ANSWERS_BELOW_THE_FLOOR_KEPT",

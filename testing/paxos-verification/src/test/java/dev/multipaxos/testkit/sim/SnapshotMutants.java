@@ -14,6 +14,12 @@ final class SnapshotMutants {
     /** Bugs in writing and restoring a snapshot. */
     static List<Mutant> taking() {
         return List.of(
+                storage(
+                        "journal/ReplayStart",
+                        "RESTART_SKIPS_LATER_SLOT",
+                        "a restart skips a segment with slots that the state does not cover",
+                        "if (!isRestated || group.getValue().slotTo() > visitor.coveredUpTo(group.getKey())) {",
+                        "if (!isRestated) {"),
                 runtime(
                         "snapshot/Snapshots",
                         "TRIM_BEFORE_SNAPSHOT",
