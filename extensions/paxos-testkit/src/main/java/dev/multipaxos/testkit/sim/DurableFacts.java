@@ -118,7 +118,7 @@ final class DurableFacts {
         skipsUpTo = upTo;
     }
 
-    /** Checks that recovery found every synced record, except those that were trimmed, skipped or reported as corrupt. */
+    /** Checks that recovery found every synced record that was not trimmed, skipped or reported as corrupt. */
     void recovered(List<JournalMatch.Found> found) {
         bootCount++;
         JournalMatch match = new JournalMatch(appended, this::isObsolete, found);
