@@ -103,7 +103,8 @@ final class RecoverCommand implements Callable<Integer> {
             }
             Restoration opened;
             try {
-                opened = member.isWanted() || source.needsStore()
+                // The scan cannot tell whether a store or a damaged directory is usable.
+                opened = member.isWanted() || source.needsStore() || source.damaged() > 0
                         ? Restoration.ofSurvivor(storage(source), found)
                         : null;
             } catch (IOException e) {

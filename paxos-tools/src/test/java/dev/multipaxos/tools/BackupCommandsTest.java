@@ -105,6 +105,25 @@ class BackupCommandsTest {
     }
 
     @Test
+    void recover_does_not_recommend_a_directory_that_it_cannot_open() throws IOException {
+        try (Cluster cluster = new Cluster(1).overTcp().onFiles(directory).startAll()) {
+            cluster.node(1).propose(1L, Duration.ofSeconds(60)).join();
+        }
+        Path survivor = directory.resolve("node-1");
+        try (DirectoryStream<Path> segments = Files.newDirectoryStream(survivor, "journal-*")) {
+            for (Path segment : segments) {
+                Files.delete(segment);
+            }
+        }
+
+        CommandOutput report = paxos("recover", path(survivor));
+
+        assertThat(report.out()).doesNotContain("The best source");
+        assertThat(report.err()).contains("MISSING_FILE", "journal-");
+        assertThat(report.code()).isEqualTo(CommandFailed.FAILED);
+    }
+
+    @Test
     void the_restore_and_recover_commands_work_with_encrypted_directories() throws IOException {
         Path file = directory.resolve("backup");
         Path keys = directory.resolve("storage.keys");
