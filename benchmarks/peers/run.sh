@@ -36,13 +36,18 @@ case "${1:-}" in
         turns='--together --rounds=9 --warmup=12 --settle=0.3 --measure=1'
         run remote $turns --steps=w512,w1 paxos:warm=50 ideal jraft:warm=50 etcd
         run embedded $turns --steps=w512,w1,r64 paxos:warm=50@embedded ideal@embedded jgroups:warm=40@embedded
+        run leases $turns --steps=r64 paxos:lease=true@embedded jgroups@embedded
+        run new --together --rounds=5 --warmup=35 --settle=0.3 --measure=1 --steps=w512 \
+            paxos ideal paxos@embedded ideal@embedded
         run aeron --rounds=2 --warmup=35 --measure=6 --steps=w512 paxos aeron:sync=1
+        run rocksdb --rounds=1 --warmup=40 --measure=15 --steps=w512 paxos:store=rocksdb jraft:store=rocksdb
         run cold --what=cold --rounds=3 --warmup=17 --measure=1 --window=0 paxos@embedded jgroups@embedded \
             paxos:cds=true@embedded jgroups:cds=true@embedded
-        run failures --what=failover --rounds=5 --window=4.5 paxos
+        run failures --what=failover --rounds=3 --window=4.5 paxos
         run failures --what=failover --rounds=3 --window=7 etcd:connect=any
-        run failures --what=recovery --rounds=2 --count=500000 paxos paxos:direct=false paxos:cds=true
-        run failures --what=catchup --rounds=2 --rate=10000 --warmup=5 --measure=1 paxos@embedded paxos:direct=false@embedded
+        run failures --what=recovery --rounds=2 --count=500000 paxos paxos:cds=true
+        run failures --what=recovery --rounds=1 --payload=16384 --count=196000 paxos:replicas=1
+        run failures --what=catchup --rounds=2 --rate=10000 --warmup=5 --measure=1 paxos@embedded
         cp $out/*.txt published/
         sed -i -E 's/:warm=[0-9]+//' published/remote.txt published/embedded.txt
         exec ./run.sh report ;;
@@ -68,8 +73,7 @@ case "${1:-}" in
         exec ./run.sh report ;;
     soak) # counts the elections during 30 minutes of load; other work may run meanwhile
         rm -f target/soak.txt
-        ./run.sh --results=target/soak.txt --rounds=1 --warmup=0 --settle=0 --measure=1800 --steps=o10000 paxos
-        exec cp target/soak.txt published/ ;;
+        exec ./run.sh --results=target/soak.txt --rounds=1 --warmup=0 --settle=0 --measure=1800 --steps=o10000 paxos ;;
     report) set -- report published ../../docs/performance.md ;;
     compare) shift # longer comparisons with more systems and settings; the machine must be otherwise idle
         part=${1:-}

@@ -20,6 +20,8 @@ import peerbench.ThreadTimes.Job;
 final class Report {
     private static final String REMOTE = "paxos";
     private static final String EMBEDDED = "paxos@embedded";
+    private static final String ARCHIVED = "paxos:cds=true@embedded";
+    private static final String ROCKSDB = "paxos:store=rocksdb";
     private static final Figure RATE = key("ops");
     private static final Figure P50 = key("p50us");
     private static final Figure JIT = key(Job.JIT.key());
@@ -44,7 +46,7 @@ final class Report {
         text = replace(text, "ratios", ratios());
         text = replace(text, "writes", writes());
         text = replace(text, "failures", failures());
-        text = replace(text, "soak", soak());
+        text = replace(text, "retained", retained());
         text = replace(text, "profile", profile());
         if (Files.exists(directory.resolve("links.txt"))) {
             text = replace(text, "links", links());
@@ -75,32 +77,49 @@ final class Report {
         MarkdownTable table = new MarkdownTable("measurement", "compared with", "ratio (quartiles)");
         String ideal = "ideal@embedded";
         String jgroups = "jgroups@embedded";
+        String archived = "jgroups:cds=true@embedded";
         compare(table, "writes/s, remote", "remote", "w512", RATE, "ideal");
-        compare(table, "", "aeron", "w512", RATE, "aeron:sync=1");
         compare(table, "", "remote", "w512", RATE, "jraft");
         compare(table, "", "remote", "w512", RATE, "etcd");
         compare(table, "writes/s, embedded", "embedded", "w512", RATE, ideal);
         compare(table, "", "embedded", "w512", RATE, jgroups);
         compare(table, "CPU per write, remote", "remote", "w512", Report::cpuPerWrite, "ideal");
         compare(table, "CPU per write, embedded", "embedded", "w512", Report::cpuPerWrite, ideal);
-        compare(table, "disk bytes per write, remote", "remote", "w512", Report::diskPerWrite, "ideal");
         compare(table, "p50 of one write at a time, remote", "remote", "w1", P50, "ideal");
         compare(table, "p50 of one write at a time, embedded", "embedded", "w1", P50, ideal);
+        compare(table, "", "embedded", "w1", P50, jgroups);
         compare(table, "linearizable reads/s, embedded", "embedded", "r64", RATE, ideal);
         compare(table, "", "embedded", "r64", RATE, jgroups);
-        compare(table, "writes in the first 10 s, embedded", "cold", "cold", key("first"), jgroups);
-        compare(table, "the same, with class archives", "cold", "cold", key("first"), "jgroups:cds=true@embedded");
-        compare(table, "writes/s from 13 s to 17 s, embedded", "cold", "cold", key("early"), jgroups);
+        compare(table, "lease reads/s, embedded", "leases", "r64", RATE, "paxos:lease=true@embedded", jgroups);
+        compare(table, "new cluster: writes/s, remote", "new", "w512", RATE, "ideal");
+        compare(table, "", "aeron", "w512", RATE, "aeron:sync=1");
+        compare(table, "new cluster: writes/s, embedded", "new", "w512", RATE, ideal);
+        compare(table, "new cluster: disk bytes per write, remote", "new", "w512", Report::diskPerWrite, "ideal");
+        compare(table, "new cluster: disk bytes per write, embedded", "new", "w512", Report::diskPerWrite, ideal);
+        compare(table, "RocksDB: writes/s", "rocksdb", "w512", RATE, ROCKSDB, "jraft:store=rocksdb");
+        compare(table, "RocksDB: p99.9", "rocksdb", "w512", key("p999us"), ROCKSDB, "jraft:store=rocksdb");
+        compare(table, "start: CPU until the first write", "cold", "cold", key("firstcpu"), jgroups);
+        compare(table, "the same, with class archives", "cold", "cold", key("firstcpu"), ARCHIVED, archived);
+        compare(table, "start: writes in the first 10 s", "cold", "cold", key("first"), jgroups);
+        compare(table, "the same, with class archives", "cold", "cold", key("first"), ARCHIVED, archived);
+        compare(table, "start: writes/s from 13 s to 17 s", "cold", "cold", key("early"), jgroups);
         return table.lines();
     }
 
+    /** Adds a ratio for this library with its default settings, in the other system's topology. */
     private void compare(MarkdownTable table, String title, String part, String step, Figure figure, String other)
             throws IOException {
-        String system = other.contains("cds=true") ? "paxos:cds=true" : "paxos";
-        String own = other.endsWith("@embedded") ? system + "@embedded" : system;
+        compare(table, title, part, step, figure, other.endsWith("@embedded") ? EMBEDDED : REMOTE, other);
+    }
+
+    private void compare(
+            MarkdownTable table, String title, String part, String step, Figure figure, String own, String other)
+            throws IOException {
         double[] ratios = rounds(part, own, step).ratiosTo(rounds(part, other, step), figure);
-        String ratio =
-                format("**%.2f** (%.2f–%.2f)", quantile(ratios, 0.5), quantile(ratios, 0.25), quantile(ratios, 0.75));
+        String ratio = format("**%.2f**", quantile(ratios, 0.5));
+        if (ratios.length > 1) {
+            ratio += format(" (%.2f–%.2f)", quantile(ratios, 0.25), quantile(ratios, 0.75));
+        }
         table.add(title, "`" + other.split("[:@]", -1)[0] + "`", ratio);
     }
 
@@ -134,10 +153,9 @@ final class Report {
         table.add("", "with a class archive", millis("paxos:cds=true", "recovery", "freshms"));
         String restart = "from restarting all members to the first write";
         table.add(restart, "`paxos`", millis(REMOTE, "recovery", "ms"));
-        table.add("", "without direct I/O", millis("paxos:direct=false", "recovery", "ms"));
+        table.add("", "with a class archive", millis("paxos:cds=true", "recovery", "ms"));
         String catchUp = "from restarting a follower until it has caught up";
         table.add(catchUp, "`paxos`", millis(EMBEDDED, "catchup", "ms"));
-        table.add("", "without direct I/O", millis("paxos:direct=false@embedded", "catchup", "ms"));
         return table.lines();
     }
 
@@ -150,11 +168,15 @@ final class Report {
         return lines;
     }
 
-    private List<String> soak() throws IOException {
-        Rounds soak = rounds("soak", REMOTE, "o10000");
-        return List.of(format(
-                "In 30 minutes with %,.0f writes, the number of ballots after the first election was **%.0f**.",
-                soak.median("n"), soak.median("term") - 1));
+    private List<String> retained() throws IOException {
+        Rounds restart = rounds("failures", "paxos:replicas=1", "recovery");
+        return List.of(
+                format(
+                        "A single member with %,.0f MiB of files read %,.0f MiB of them for its restart.",
+                        restart.median("databytes") / (1 << 20), restart.median("readbytes") / (1 << 20)),
+                format(
+                        "It acknowledged the first write after %.1f s, compared with %.1f s when it was empty.",
+                        restart.median("ms") / 1e3, restart.median("freshms") / 1e3));
     }
 
     private String millis(String variant, String step, String name) throws IOException {
