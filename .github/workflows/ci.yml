@@ -23,7 +23,7 @@ jobs:
           cache: maven
       # The script installs these packages itself only when it runs as root.
       - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends strace prometheus
-      - run: JAVA_HOME_17="$JAVA_HOME_17_X64" JAVA_HOME_25="$JAVA_HOME_25_X64" bash .ci/run
+      - run: JAVA_HOME_17="$JAVA_HOME_17_X64" JAVA_HOME_25="$JAVA_HOME_25_X64" bash .ci/run all
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
