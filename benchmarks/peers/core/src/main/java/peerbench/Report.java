@@ -94,8 +94,6 @@ final class Report {
         compare(table, "new cluster: writes/s, remote", "new", "w512", RATE, "ideal");
         compare(table, "", "aeron", "w512", RATE, "aeron:sync=1");
         compare(table, "new cluster: writes/s, embedded", "new", "w512", RATE, ideal);
-        compare(table, "new cluster: disk bytes per write, remote", "new", "w512", Report::diskPerWrite, "ideal");
-        compare(table, "new cluster: disk bytes per write, embedded", "new", "w512", Report::diskPerWrite, ideal);
         compare(table, "RocksDB: writes/s", "rocksdb", "w512", RATE, ROCKSDB, "jraft:store=rocksdb");
         compare(table, "RocksDB: p99.9", "rocksdb", "w512", key("p999us"), ROCKSDB, "jraft:store=rocksdb");
         compare(table, "start: CPU until the first write", "cold", "cold", key("firstcpu"), jgroups);
