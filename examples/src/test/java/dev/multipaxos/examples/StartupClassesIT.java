@@ -11,6 +11,7 @@ import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
+import dev.multipaxos.transport.netty.PaxosClient;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -59,10 +60,22 @@ class StartupClassesIT {
         }
     }
 
-    @Test
-    void a_start_stays_within_its_budget_and_does_not_initialize_flight_recorder(@TempDir Path directory)
-            throws IOException {
-        Launcher.java(Members.class)
+    /** Starts the same members, and writes through a remote client. */
+    static final class Client {
+        public static void main(String[] arguments) {
+            Members.start(2, arguments);
+            Members.start(1, arguments);
+            PaxosClient.builder(Codec.int64(), Codec.int64())
+                    .servers(arguments[1], arguments[2])
+                    .start()
+                    .propose(1L, Duration.ofMinutes(2))
+                    .join();
+            Runtime.getRuntime().halt(0);
+        }
+    }
+
+    private static List<String> loadedClasses(Class<?> program, Path directory) throws IOException {
+        Launcher.java(program)
                 .options(Launcher.SHORT_RUN)
                 .options("-Xlog:class+load:file=classes.log:none")
                 .directory(directory)
@@ -70,8 +83,21 @@ class StartupClassesIT {
                 .arguments(Ports.freeAddresses(2))
                 .run()
                 .assertCode(0);
+        return Files.readAllLines(directory.resolve("classes.log"));
+    }
 
-        List<String> classes = Files.readAllLines(directory.resolve("classes.log"));
+    /** A follower gets its first command from a client after a failover, so the linking would prolong the pause. */
+    @Test
+    void the_first_command_of_a_client_links_no_generated_record_method(@TempDir Path directory) throws IOException {
+        assertThat(loadedClasses(Client.class, directory))
+                .filteredOn(line -> line.startsWith("java.lang.runtime.ObjectMethods "))
+                .isEmpty();
+    }
+
+    @Test
+    void a_start_stays_within_its_budget_and_does_not_initialize_flight_recorder(@TempDir Path directory)
+            throws IOException {
+        List<String> classes = loadedClasses(Members.class, directory);
         long own = classes.stream()
                 .filter(line -> line.startsWith("dev.multipaxos."))
                 .count();
