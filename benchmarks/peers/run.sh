@@ -12,7 +12,7 @@ set -eu
 cd "$(dirname "$0")"
 . ../common.sh
 describe() {
-    echo "Measured at commit $(git describe --always --dirty) on $(date +%F). The machine had $(nproc) cores" \
+    echo "Measured at commit ${COMMIT:-$(git describe --always --dirty)} on $(date +%F). The machine had $(nproc) cores" \
         "($(sed -n 's/^model name.*: //p' /proc/cpuinfo | head -n 1)) and"
     echo "$(free -g | awk '/^Mem/ { print $2 }') GiB of memory, and ran $(uname -sr | cut -d- -f1) with" \
         "$(df --output=fstype . | tail -n 1) and JDK $(java -version 2>&1 | sed -n '1s/.*"\(.*\)".*/\1/p')."
@@ -37,14 +37,14 @@ case "${1:-}" in
         run remote $turns --steps=w512,w1 paxos:warm=50 ideal jraft:warm=50 etcd
         run embedded $turns --steps=w512,w1,r64 paxos:warm=50@embedded ideal@embedded jgroups:warm=40@embedded
         run leases $turns --steps=r64 paxos:lease=true@embedded jgroups@embedded
-        run new --together --rounds=5 --warmup=35 --settle=0.3 --measure=1 --steps=w512 \
-            paxos ideal paxos@embedded ideal@embedded
-        run aeron --rounds=2 --warmup=35 --measure=6 --steps=w512 paxos aeron:sync=1
-        run rocksdb --rounds=1 --warmup=40 --measure=15 --steps=w512 paxos:store=rocksdb jraft:store=rocksdb
+        # These systems still compile, poll or compact while they are idle, so they cannot run together.
+        alone='--rounds=3 --warmup=35 --measure=10 --steps=w512'
+        run new $alone paxos ideal aeron:sync=1 paxos@embedded ideal@embedded
+        run rocksdb $alone paxos:store=rocksdb jraft:store=rocksdb
         run cold --what=cold --rounds=3 --warmup=17 --measure=1 --window=0 paxos@embedded jgroups@embedded \
             paxos:cds=true@embedded jgroups:cds=true@embedded
-        run failures --what=failover --rounds=3 --window=4.5 paxos
-        run failures --what=failover --rounds=3 --window=7 etcd:connect=any
+        run failures --what=failover --rounds=5 --window=4.5 paxos
+        run failures --what=failover --rounds=5 --window=7 etcd:connect=any
         run failures --what=recovery --rounds=2 --count=500000 paxos paxos:cds=true
         run failures --what=recovery --rounds=1 --payload=16384 --count=196000 paxos:replicas=1
         run failures --what=catchup --rounds=2 --rate=10000 --warmup=5 --measure=1 paxos@embedded

@@ -20,7 +20,7 @@ import peerbench.ThreadTimes.Job;
 final class Report {
     private static final String REMOTE = "paxos";
     private static final String EMBEDDED = "paxos@embedded";
-    private static final String ARCHIVED = "paxos:cds=true@embedded";
+    private static final String WITH_CDS = "paxos:cds=true@embedded";
     private static final String ROCKSDB = "paxos:store=rocksdb";
     private static final Figure RATE = key("ops");
     private static final Figure P50 = key("p50us");
@@ -77,7 +77,7 @@ final class Report {
         MarkdownTable table = new MarkdownTable("measurement", "compared with", "ratio (quartiles)");
         String ideal = "ideal@embedded";
         String jgroups = "jgroups@embedded";
-        String archived = "jgroups:cds=true@embedded";
+        String jgroupsCds = "jgroups:cds=true@embedded";
         compare(table, "writes/s, remote", "remote", "w512", RATE, "ideal");
         compare(table, "", "remote", "w512", RATE, "jraft");
         compare(table, "", "remote", "w512", RATE, "etcd");
@@ -92,14 +92,16 @@ final class Report {
         compare(table, "", "embedded", "r64", RATE, jgroups);
         compare(table, "lease reads/s, embedded", "leases", "r64", RATE, "paxos:lease=true@embedded", jgroups);
         compare(table, "new cluster: writes/s, remote", "new", "w512", RATE, "ideal");
-        compare(table, "", "aeron", "w512", RATE, "aeron:sync=1");
+        compare(table, "", "new", "w512", RATE, "aeron:sync=1");
         compare(table, "new cluster: writes/s, embedded", "new", "w512", RATE, ideal);
+        compare(table, "new cluster: disk bytes per write, remote", "new", "w512", Report::diskPerWrite, "ideal");
+        compare(table, "new cluster: disk bytes per write, embedded", "new", "w512", Report::diskPerWrite, ideal);
         compare(table, "RocksDB: writes/s", "rocksdb", "w512", RATE, ROCKSDB, "jraft:store=rocksdb");
         compare(table, "RocksDB: p99.9", "rocksdb", "w512", key("p999us"), ROCKSDB, "jraft:store=rocksdb");
         compare(table, "start: CPU until the first write", "cold", "cold", key("firstcpu"), jgroups);
-        compare(table, "the same, with class archives", "cold", "cold", key("firstcpu"), ARCHIVED, archived);
+        compare(table, "the same, with class archives", "cold", "cold", key("firstcpu"), WITH_CDS, jgroupsCds);
         compare(table, "start: writes in the first 10 s", "cold", "cold", key("first"), jgroups);
-        compare(table, "the same, with class archives", "cold", "cold", key("first"), ARCHIVED, archived);
+        compare(table, "the same, with class archives", "cold", "cold", key("first"), WITH_CDS, jgroupsCds);
         compare(table, "start: writes/s from 13 s to 17 s", "cold", "cold", key("early"), jgroups);
         return table.lines();
     }
