@@ -647,7 +647,9 @@ public final class Execution<C, R> implements SlotExecution {
         resultBytes = sessions.resultBytes();
         oldestSessionUseMillis = sessions.oldestUseMillis();
         logTimeMillis = sessions.logTimeMillis();
-        timerMillis = Math.min(events.nextMillis(), sessions.nextTickMillis());
+        // A dead session is worth proposals in an idle group only if the state machine waits for its end.
+        long tickMillis = events.areSessionEndsUsed() ? sessions.nextTickMillis() : LogEvents.NEVER;
+        timerMillis = Math.min(events.nextMillis(), tickMillis);
     }
 
     /** {@return the log time, in milliseconds since 1970} Any thread may call this. */

@@ -26,12 +26,14 @@ public final class LogEvents {
     private final ClusterFeatureLevels levels;
     private final Watches watches;
     private final boolean used;
+    private final boolean sessionEndsUsed;
 
     LogEvents(StateMachine<?, ?> machine, ClusterFeatureLevels levels, Watches watches) {
         this.machine = machine;
         this.levels = levels;
         this.watches = watches;
         this.used = uses(machine);
+        this.sessionEndsUsed = handlesSessionEnd(machine);
     }
 
     /**
@@ -71,6 +73,10 @@ public final class LogEvents {
 
     boolean areUsed() {
         return used;
+    }
+
+    boolean areSessionEndsUsed() {
+        return sessionEndsUsed;
     }
 
     private boolean haveStarted() {

@@ -2,6 +2,9 @@ package dev.multipaxos.runtime.calls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.Codec;
+import dev.multipaxos.Snapshot;
+import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Configuration;
@@ -16,7 +19,6 @@ import dev.multipaxos.runtime.clock.LogClock;
 import dev.multipaxos.runtime.clock.SessionGrace;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.ResultSink;
-import dev.multipaxos.runtime.execution.WitnessStateMachine;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.session.SessionRules;
@@ -27,6 +29,7 @@ import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.WireException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -53,14 +56,32 @@ class SessionGraceTest {
     private long syncRequested;
     private long synced;
     private final Sessions sessions = new Sessions(SessionRules.STANDARD);
-    private final Execution<?, ?> execution =
-            new Execution<>(new WitnessStateMachine(), WitnessStateMachine.CODEC, WitnessStateMachine.CODEC, sessions);
+    private final Execution<?, ?> execution = new Execution<>(new Holder(), Codec.bytes(), Codec.bytes(), sessions);
     private final ArrayDeque<Runnable> applyQueue = new ArrayDeque<>();
     private final List<Value.Batch> log = new ArrayList<>();
     private final Ports ports = new Ports();
     private final Driver driver = new Driver(
             new Replica(1, Configuration.majority(1), Parameters.DEFAULT, Durable.EMPTY), ports, ports, ports);
     private Batcher batcher = newBatcher();
+
+    /** Implements {@code sessionEnded}, so that even an idle leader works toward the end of a dead session. */
+    private static final class Holder implements StateMachine<Bytes, Bytes> {
+        @Override
+        public Bytes apply(Context at, Bytes command) {
+            return Bytes.EMPTY;
+        }
+
+        @Override
+        public void sessionEnded(Context at, long session) {}
+
+        @Override
+        public Snapshot snapshot() {
+            return out -> {};
+        }
+
+        @Override
+        public void restore(InputStream in) {}
+    }
 
     private final class Ports implements Driver.Journal, Driver.Network, Driver.Application, SessionGrace.Table {
         @Override

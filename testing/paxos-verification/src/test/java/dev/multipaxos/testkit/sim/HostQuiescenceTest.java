@@ -49,6 +49,36 @@ class HostQuiescenceTest {
         return names.stream().map(world::leader).toList();
     }
 
+    /** Restarts all hosts, and then leaves the group idle for ten seconds after one command. */
+    private void restartAndPropose(String name) {
+        world.all().forEach(SteppedHost::kill);
+        world.pass(Duration.ofSeconds(20));
+        world.all().forEach(SteppedHost::start);
+        world.await(world.propose(1, name, Duration.ZERO, SteppedHosts.TIMEOUT));
+        world.pass(Duration.ofSeconds(10));
+    }
+
+    /** Proposals in thousands of idle groups would overload the hosts, and the overload would be the next outage. */
+    @Test
+    void a_group_that_ignores_ended_sessions_is_silent_after_repeated_outages() {
+        bootstrapWithLongTicks();
+        world.create(Ledger.Kind.SMALL, "a");
+        for (int outage = 0; outage < 3; outage++) {
+            restartAndPropose("a");
+        }
+        assertSilenceFor(Duration.ofSeconds(30));
+    }
+
+    @Test
+    void a_group_that_handles_ended_sessions_ends_a_dead_one_despite_repeated_outages() {
+        bootstrapWithLongTicks();
+        int group = world.create(Ledger.Kind.HOLDING, "a");
+        for (int outage = 0; outage < 14; outage++) {
+            restartAndPropose("a");
+        }
+        assertThat(count(group, HostInvariantChecker.SESSION_ENDED)).isPositive();
+    }
+
     @Test
     @Tag("slow")
     void a_quiescent_group_wakes_for_its_timer_even_an_hour_later() {
