@@ -32,12 +32,13 @@ for part; do
         links) peers/run.sh links ;;
         sql) measure sql transfers compare ;;
         groups)
-            once='run --rounds=1 --measure=10 --patience=150'
+            once='run --rounds=1 --measure=10 --patience=300'
             measure groups busy $once --warmup=60 --steps=all,one node host:groups=100 host:groups=1000
             measure groups idle $once --steps=restart,rest,kill,replace \
                 node host:groups=100 host:groups=1000 host:groups=10000 jraft:groups=100,election=5000 ;;
         ranges)
-            measure ranges transfers --clients=64,1 --rounds=2 --warmup=40 --measure=4 \
-                paxos-ranges etcd paxos-ranges:disk=true paxos-ranges:ranges=2 ;;
+            measure ranges new --clients=64 --rounds=1 --warmup=40 --measure=6 \
+                paxos-ranges etcd paxos-ranges:disk=true paxos-ranges:ranges=2
+            measure ranges warm --clients=64,1 --rounds=1 --warmup=150 --measure=6 paxos-ranges etcd ;;
     esac
 done

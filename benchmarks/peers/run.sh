@@ -38,7 +38,7 @@ case "${1:-}" in
         run embedded $turns --steps=w512,w1,r64 paxos:warm=50@embedded ideal@embedded jgroups:warm=40@embedded
         run leases $turns --steps=r64 paxos:lease=true@embedded jgroups@embedded
         # These systems still compile, poll or compact while they are idle, so they cannot run together.
-        alone='--rounds=3 --warmup=35 --measure=10 --steps=w512'
+        alone='--rounds=2 --warmup=35 --measure=10 --steps=w512'
         run new $alone paxos ideal aeron:sync=1 paxos@embedded ideal@embedded
         run rocksdb $alone paxos:store=rocksdb jraft:store=rocksdb
         run cold --what=cold --rounds=3 --warmup=17 --measure=1 --window=0 paxos@embedded jgroups@embedded \
