@@ -44,6 +44,7 @@ public final class FeatureLevelUpgrade {
     private int levelOfTypes; // the highest level that a group type of this host uses
     private FeatureLevels proposed = FeatureLevels.NONE; // The levels proposed since this node became leader.
     private boolean due = true; // Whether a check is due.
+    private boolean checkedForLocks; // Whether locks were wanted at the last check.
     private String waitsFor = "";
     private @Nullable ClusterFeatureLevels ofHosts;
     private boolean servesRequests;
@@ -194,10 +195,13 @@ public final class FeatureLevelUpgrade {
 
     /** {@return a batch that must be proposed before all others; empty if there is none} */
     public Bytes next() {
-        if (!due) {
+        // A request for a lock cannot wait for the periodic check, which a host skips while the group chooses values.
+        boolean locksWanted = wantsLocks.getAsBoolean();
+        if (!due && locksWanted == checkedForLocks) {
             return Bytes.EMPTY;
         }
         due = false;
+        checkedForLocks = locksWanted;
         FeatureLevels known = agreed.now().raisedTo(proposed);
         if (isNoMore(wanted(identity.levels(), known), known)) {
             return Bytes.EMPTY;

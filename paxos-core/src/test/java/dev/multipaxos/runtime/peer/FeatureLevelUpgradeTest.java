@@ -16,6 +16,7 @@ import dev.multipaxos.wire.peer.HelloCodec;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 class FeatureLevelUpgradeTest {
@@ -73,6 +74,24 @@ class FeatureLevelUpgradeTest {
 
         featureLevelUpgrade.leaderChanged();
         assertThat(next(featureLevelUpgrade)).isEqualTo(new FeatureLevels(1, 2, 0, 0));
+    }
+
+    /** A host skips the periodic checks of a group that keeps choosing values, such as repeated requests for a lock. */
+    @Test
+    void the_first_request_for_a_lock_raises_the_level_without_a_periodic_check() {
+        FeatureLevels own = new FeatureLevels(FeatureLevels.KNOWN, 0, 0, 0);
+        FeatureLevelUpgrade upgrade = featureLevelUpgrade(own);
+        AtomicBoolean isWanted = new AtomicBoolean();
+        upgrade.wantLocks(isWanted::get);
+        connectPeer(2, 1, own);
+        connectPeer(3, 1, own);
+        assertThat(next(upgrade)).isEqualTo(FeatureLevels.NONE);
+
+        isWanted.set(true);
+        assertThat(FeatureLevels.raisedBy(upgrade.next()))
+                .isNotNull()
+                .extracting(FeatureLevels::level)
+                .isEqualTo(FeatureLevels.LOCKS.level());
     }
 
     @Test
