@@ -33,9 +33,11 @@ final class LeaderInvariants {
      * is harmless, because it can choose no new value until the new configuration also elects it.
      */
     static void mustNotLeadBesides(SimulatedNode node, SimulatedNode holder) {
+        if (!node.isLeader()) {
+            return; // This is the usual case, and the check runs for all pairs of nodes after each turn.
+        }
         check(
-                !node.isLeader()
-                        || !holder.holdsLease()
+                !holder.holdsLease()
                         || !holder.replica().ballot().isBelow(node.replica().ballot())
                         || !node.electing().equals(holder.electing()),
                 () -> "leases: " + holder + ", holds a lease with ballot "

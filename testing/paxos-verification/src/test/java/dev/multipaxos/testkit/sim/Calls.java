@@ -16,8 +16,11 @@ record Calls(List<Calls.Call> all) {
         long endedAt = -1; // negative while the call is pending
         long position; // the command's position among its group's commands; 0 until a member has applied it
 
+        // An overload fails hundreds of thousands of calls, whose exceptions and stack traces would fill the heap.
         @Nullable
-        Throwable failure;
+        Class<? extends Throwable> failure;
+
+        boolean isRefused; // whether the failure promises that the command is never applied
 
         Call(long sentAt) {
             this.sentAt = sentAt;
@@ -28,7 +31,7 @@ record Calls(List<Calls.Call> all) {
         }
 
         boolean isOverloaded() {
-            return failure instanceof PaxosException.Overloaded;
+            return failure == PaxosException.Overloaded.class;
         }
     }
 
@@ -87,8 +90,7 @@ record Calls(List<Calls.Call> all) {
     public String toString() {
         Map<String, Integer> outcomes = new TreeMap<>();
         for (Call call : all) {
-            Throwable failure = call.failure;
-            String ended = failure == null ? "ok" : failure.getClass().getSimpleName();
+            String ended = call.failure == null ? "ok" : call.failure.getSimpleName();
             outcomes.merge(call.endedAt < 0 ? "pending" : ended, 1, Integer::sum);
         }
         return outcomes.toString();

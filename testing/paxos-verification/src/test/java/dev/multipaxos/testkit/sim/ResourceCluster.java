@@ -1,6 +1,7 @@
 package dev.multipaxos.testkit.sim;
 
 import static dev.multipaxos.testkit.sim.Checks.check;
+import static java.util.Objects.requireNonNull;
 
 import dev.multipaxos.Limits;
 import dev.multipaxos.Member;
@@ -227,13 +228,18 @@ final class ResourceCluster extends SimulatedCluster<ResourceProcess> {
         Calls.Call call = new Calls.Call(now());
         calls.add(call);
         Bytes command = CostlyMachine.command(calls.size() - 1, commandBytes);
-        node(member).propose(group, command, deadline).whenComplete((position, failure) -> {
+        // whenComplete would create another exception for each failure.
+        node(member).propose(group, command, deadline).handle((position, failure) -> {
             call.endedAt = now();
-            call.failure = failure instanceof CompletionException ? failure.getCause() : failure;
-            if (failure == null && position != call.position) {
+            if (failure != null) {
+                Throwable cause = failure instanceof CompletionException ? requireNonNull(failure.getCause()) : failure;
+                call.failure = cause.getClass();
+                call.isRefused = cause instanceof PaxosException known && !known.mayHaveBeenApplied();
+            } else if (position != call.position) {
                 found(new AssertionError("calls: command " + call.position + " has the result " + position));
             }
             checkRefusal(call);
+            return call;
         });
         node(member).wakeLoop();
         return call;
@@ -249,8 +255,8 @@ final class ResourceCluster extends SimulatedCluster<ResourceProcess> {
     }
 
     private void checkRefusal(Calls.Call call) {
-        if (call.position != 0 && call.failure instanceof PaxosException known && !known.mayHaveBeenApplied()) {
-            found(new AssertionError("calls: a command is applied although its call failed with " + known));
+        if (call.position != 0 && call.isRefused) {
+            found(new AssertionError("calls: a command is applied although its call failed with " + call.failure));
         }
     }
 

@@ -3,7 +3,6 @@ package dev.multipaxos.testkit.sim;
 import static dev.multipaxos.testkit.sim.ResourceCluster.MILLI;
 import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
 
-import dev.multipaxos.PaxosException;
 import dev.multipaxos.session.PriorityCalls;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -152,7 +151,7 @@ class SessionLoadTest {
                 cluster.pass(2 * SECOND);
             }
 
-            Calls refused = cluster.calls().where(call -> call.failure instanceof PaxosException.Overloaded);
+            Calls refused = cluster.calls().where(Calls.Call::isOverloaded);
             trial.atLeast("refused commands", refused.count(), 1_000);
             trial.atLeast("renewals", new Calls(renewals).successes().count(), 5);
             trial.atMost("the slowest renewal in ms", new Calls(renewals).millis(1), 1_500);
