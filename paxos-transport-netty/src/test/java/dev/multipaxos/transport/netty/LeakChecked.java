@@ -10,18 +10,18 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.util.ResourceLeakDetector;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.slf4j.LoggerFactory;
 
-/** Captures the log of each test, and fails the test if Netty reports a buffer leak. */
+/** Captures the log of each test, and fails the class if one of its tests has leaked a buffer. */
 @SuppressWarnings({"exports", "missing-explicit-ctor"}) // Public only for tests in other packages.
 public abstract class LeakChecked {
 
     private static final List<String> LEAKS = new CopyOnWriteArrayList<>();
     public static final List<ILoggingEvent> LOG = new CopyOnWriteArrayList<>();
 
-    private final AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+    private static final AppenderBase<ILoggingEvent> APPENDER = new AppenderBase<>() {
         @Override
         protected void append(ILoggingEvent event) {
             event.prepareForDeferredProcessing();
@@ -47,15 +47,15 @@ public abstract class LeakChecked {
     void readTheLog() {
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.PARANOID);
         LOG.clear();
-        Logger root = (Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
         ((Logger) LoggerFactory.getLogger("dev.multipaxos")).setLevel(Level.INFO);
-        appender.setContext(root.getLoggerContext());
-        appender.start();
-        root.addAppender(appender);
+        APPENDER.setContext(root().getLoggerContext());
+        APPENDER.start();
+        root().addAppender(APPENDER); // This has no effect after the first test.
     }
 
-    @AfterEach
-    void no_buffer_has_leaked() {
+    /** Runs once per class, because the collections take longer than most tests. A report names the allocation. */
+    @AfterAll
+    static void no_buffer_has_leaked() {
         // Netty reports a leaked buffer at the first allocation after the buffer was garbage-collected.
         for (int i = 0; i < 3; i++) {
             System.gc();
@@ -64,7 +64,11 @@ public abstract class LeakChecked {
                 ByteBufAllocator.DEFAULT.heapBuffer(16).release();
             }
         }
-        ((Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME)).detachAppender(appender);
+        root().detachAppender(APPENDER);
         assertThat(LEAKS).isEmpty();
+    }
+
+    private static Logger root() {
+        return (Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
     }
 }

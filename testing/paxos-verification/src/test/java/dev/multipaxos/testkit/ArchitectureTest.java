@@ -26,6 +26,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Test;
  * protocol is a pure function, and every published artifact is a Java module. For modules that are built before this
  * module, the test reads the compiled classes. For the other modules, it reads the sources.
  */
+@Tag("slow")
 class ArchitectureTest {
 
     private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
@@ -398,7 +400,9 @@ class ArchitectureTest {
     }
 
     private static String topLevelName(JavaClass type) {
-        return type.getBaseComponentType().getFullName().replaceFirst("\\$.*", "");
+        String name = type.getBaseComponentType().getFullName();
+        int nested = name.indexOf('$');
+        return nested < 0 ? name : name.substring(0, nested);
     }
 
     private static List<String> modules() throws IOException {

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -34,11 +35,23 @@ class AdviceTest {
 
     private static final Map<Path, String> SOURCES = new TreeMap<>();
 
+    /** The string literals of each source. Concatenated literals count as one. */
+    private static final Map<Path, List<String>> STRINGS = new TreeMap<>();
+
     @BeforeAll
     static void readSources() throws IOException {
         for (Path file : Page.files(".java")) {
             if (Page.isMainSource(file) && LIBRARY.matcher(file.toString()).find()) {
-                SOURCES.put(file, Files.readString(file));
+                String source = Files.readString(file);
+                SOURCES.put(file, source);
+                STRINGS.put(
+                        file,
+                        COMMENT_OR_TEXT
+                                .matcher(JOINT.matcher(source).replaceAll(""))
+                                .results()
+                                .map(token -> token.group(1))
+                                .filter(Objects::nonNull)
+                                .toList());
             }
         }
     }
@@ -99,13 +112,10 @@ class AdviceTest {
     private static List<Mention> named(String pattern, String path, Predicate<String> isKnown) {
         Pattern name = Pattern.compile(pattern);
         List<Mention> mentions = new ArrayList<>();
-        SOURCES.forEach((file, source) -> {
+        STRINGS.forEach((file, strings) -> {
             if (file.toString().contains(path)) {
-                COMMENT_OR_TEXT
-                        .matcher(JOINT.matcher(source).replaceAll(""))
-                        .results()
-                        .filter(token -> token.group(1) != null)
-                        .flatMap(text -> name.matcher(text.group(1)).results())
+                strings.stream()
+                        .flatMap(text -> name.matcher(text).results())
                         .forEach(found -> mentions.add(new Mention(found.group(1), file)));
             }
         });

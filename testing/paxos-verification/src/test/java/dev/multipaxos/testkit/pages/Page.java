@@ -34,6 +34,9 @@ record Page(Path file, List<Line> prose, List<Block> blocks) {
     private static final Pattern HEADING = Pattern.compile("^#{1,6} +(.*)$");
     private static final Pattern LINK = Pattern.compile("]\\(([^)\\s]+)\\)");
 
+    /** All files of the repository, which are listed once. Guarded by the class. */
+    private static final List<Path> FILES = new ArrayList<>();
+
     record Line(int number, String text) {}
 
     record Block(int number, String language, String text) {}
@@ -44,7 +47,14 @@ record Page(Path file, List<Line> prose, List<Block> blocks) {
     }
 
     /** {@return the files whose paths have this ending, in sorted order} */
-    static List<Path> files(String ending) throws IOException {
+    static synchronized List<Path> files(String ending) throws IOException {
+        if (FILES.isEmpty()) {
+            FILES.addAll(walk());
+        }
+        return FILES.stream().filter(file -> withSlashes(file).endsWith(ending)).toList();
+    }
+
+    private static List<Path> walk() throws IOException {
         List<Path> found = new ArrayList<>();
         Files.walkFileTree(ROOT, new SimpleFileVisitor<>() {
             @Override
@@ -56,9 +66,7 @@ record Page(Path file, List<Line> prose, List<Block> blocks) {
 
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-                if (withSlashes(file).endsWith(ending)) {
-                    found.add(file);
-                }
+                found.add(file);
                 return FileVisitResult.CONTINUE;
             }
         });
