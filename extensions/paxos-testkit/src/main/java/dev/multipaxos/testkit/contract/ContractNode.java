@@ -258,12 +258,14 @@ final class ContractNode implements Receiver {
             recordViolation("onHello: receives the remote address, but it was empty");
         }
         int node = Integer.parseInt(text.substring(5));
+        // The decision precedes the event, because a test that sees the event may change whom this node admits.
+        boolean isAdmitted = admits.test(node);
         event(expectedPeer == 0 ? HANDSHAKE_RECEIVED : HANDSHAKE_RESPONSE, node, hello);
         if (expectedPeer != 0 && expectedPeer != node) {
             recordViolation(
                     "onHello: the transport connected to node " + expectedPeer + ", but node " + node + " responded");
         }
-        if (!admits.test(node)) {
+        if (!isAdmitted) {
             return Verdict.refused("node " + id + " rejects the connection").withAnswer(declining);
         }
         synchronized (this) {
@@ -297,7 +299,7 @@ final class ContractNode implements Receiver {
                 violations.add("no frame is delivered before both sides are admitted, but a " + what + " " + who
                         + " was delivered");
             }
-            if (has(CLIENT_CLOSED, who) && what.equals(CLIENT)) {
+            if (what.equals(CLIENT) && has(CLIENT_CLOSED, who)) {
                 violations.add("onClientClosed: the connection is closed and its id is never reused, but a frame"
                         + " arrived on it");
             }

@@ -195,8 +195,12 @@ public abstract class TransportContract extends TransportClientContract {
         two.admit(node -> false);
         connect(one, two);
         two.await("onHello: is called with the other side's handshake", () -> two.has(HANDSHAKE_RECEIVED, 1));
-        assertFalse(send(one, two, Bytes.utf8("let me in")), "send: returns false if the peer rejects this node");
-        two.await("connect: reconnects after a rejection", () -> two.count(HANDSHAKE_RECEIVED, 1) > 1);
+        String rule = "send: returns false if the peer rejects this node";
+        assertFalse(send(one, two, Bytes.utf8("let me in")), rule);
+        two.await(
+                "connect: reconnects after a rejection",
+                () -> two.count(HANDSHAKE_RECEIVED, 1) > 1 || one.has(CONNECTED, 2));
+        assertFalse(send(one, two, Bytes.utf8("let me in")), rule);
         assertFalse(one.has(CONNECTED, 2), "onPeerConnected: is not called for a peer that rejects this node");
 
         two.admit(node -> true);

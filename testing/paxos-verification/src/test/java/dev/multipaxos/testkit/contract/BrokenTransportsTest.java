@@ -363,8 +363,7 @@ class BrokenTransportsTest {
     void a_transport_that_admits_a_refused_peer_is_caught() {
         assertThat(Contract.failureOf(
                         IgnoresRefusals.class, "frames_from_a_rejected_node_are_not_delivered_until_it_is_admitted"))
-                .containsAnyOf(
-                        "send: returns false if the peer rejects this node", "connect: reconnects after a rejection");
+                .startsWith("send: returns false if the peer rejects this node");
     }
 
     @Test
