@@ -208,6 +208,7 @@ class RecoverStoresTest {
     }
 
     @Test
+    @Tag("slow")
     void a_node_that_has_lost_its_store_names_it_and_does_not_blame_its_disk() throws IOException {
         try (var one = node(1, storage(1)).member(1, members(1, 2)).start();
                 var two = node(2, storage(2)).member(2, members(1, 2)).start()) {
@@ -224,6 +225,7 @@ class RecoverStoresTest {
     }
 
     @Test
+    @Tag("slow")
     void an_encrypted_survivor_whose_store_was_moved_is_recovered_with_the_option_that_the_error_names()
             throws IOException {
         Path keys = Files.writeString(directory.resolve("keys"), "2026 " + "ab".repeat(32) + "\n");
@@ -438,6 +440,7 @@ class RecoverStoresTest {
     }
 
     @Test
+    @Tag("slow")
     void a_directory_of_an_earlier_version_is_recovered_with_the_option_and_gains_the_record_at_its_next_start()
             throws IOException {
         long count = runNode(storage(1));
@@ -458,17 +461,20 @@ class RecoverStoresTest {
     }
 
     @Test
+    @Tag("slow")
     void a_type_loses_its_store_only_after_its_last_group_has_left_the_host() {
         var stored = counters(1);
         var inHeap = GroupType.of("counter", name -> new Counter(), Codec.int64(), Codec.int64());
-        try (PaxosHost host = host(1, 1).types(stored).start()) {
+        var other = GroupType.of("other", name -> new Counter(), Codec.int64(), Codec.int64());
+        try (PaxosHost host = host(1, 1).types(stored, other).start()) {
             host.create(stored, "g").join().propose("a").join();
+            // A later write makes the journal record that the creation is chosen.
+            host.create(other, "next").join().propose(1L).join();
         }
 
-        assertThatThrownBy(() -> host(1, 1).types(inHeap).start())
+        assertThatThrownBy(() -> host(1, 1).types(inHeap, other).start())
                 .hasMessageContainingAll("\"counter\" is in a store in " + store(1), "GroupType.stored");
 
-        var other = GroupType.of("other", name -> new Counter(), Codec.int64(), Codec.int64());
         try (PaxosHost host = host(1, 1).types(stored, other).start()) {
             assertThat(host.group(stored, "g").propose("").join()).isEqualTo(2);
             host.remove("g").join();

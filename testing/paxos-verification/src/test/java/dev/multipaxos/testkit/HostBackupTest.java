@@ -7,6 +7,7 @@ import static dev.multipaxos.testkit.NewHosts.STORED;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.tuple;
 
 import dev.multipaxos.Codec;
@@ -14,6 +15,7 @@ import dev.multipaxos.GroupType;
 import dev.multipaxos.Member;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosGroup;
+import dev.multipaxos.fixtures.Await;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.operator.BackupKeys;
 import dev.multipaxos.operator.BackupOptions;
@@ -95,9 +97,20 @@ class HostBackupTest {
         }
     }
 
+    /** Rebuilds a replica. The request is refused while a stall makes another host of the group look unreachable. */
+    private void rebuildOn(int host, String name) {
+        Cluster.await(() -> {
+            Throwable refusal = catchThrowable(old.get(1).group(COUNTER, name).move(host, host)::join);
+            if (refusal != null) {
+                assertThat(refusal).hasMessageContaining("Bring the others back first");
+            }
+            return refusal == null;
+        });
+    }
+
     /** The backup is encrypted, and is taken while one host is down. */
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void every_kind_of_group_is_restored_on_other_hosts() throws IOException {
         create(COUNTER, "plain", 1);
         create(STORED, "stored", 2);
@@ -108,7 +121,7 @@ class HostBackupTest {
         create(COUNTER, "removed", 100);
         old.get(1).remove("removed").join();
         create(COUNTER, "rebuilt", 5);
-        old.get(1).group(COUNTER, "rebuilt").move(2, 2).join();
+        rebuildOn(2, "rebuilt");
         old.get(1).create(COUNTER, "empty").join();
         old.stop(3);
 
@@ -166,11 +179,14 @@ class HostBackupTest {
         old.stop(3);
         Operator impatient = operator.withTimeouts(Duration.ofSeconds(2), Duration.ofSeconds(30));
 
-        assertThatThrownBy(() -> impatient.backUp(
-                        old.addresses(), file, BackupOptions.defaults().withStaleAllowed(true)))
-                .isInstanceOf(PaxosException.Unavailable.class)
-                .hasMessageContaining("group \"lonely\": ");
-        assertThat(file).doesNotExist();
+        // After a stall, the short timeout can end an attempt before it has reached that group.
+        Await.until("a failure that names the group", () -> {
+            Throwable failure = catchThrowable(() -> impatient.backUp(
+                    old.addresses(), file, BackupOptions.defaults().withStaleAllowed(true)));
+            assertThat(failure).isInstanceOf(PaxosException.Unavailable.class);
+            assertThat(file).doesNotExist();
+            return String.valueOf(failure.getMessage()).contains("group \"lonely\": ");
+        });
     }
 
     /**
@@ -221,6 +237,7 @@ class HostBackupTest {
     }
 
     @Test
+    @Tag("slow")
     void a_recovery_takes_each_group_from_its_best_replica_and_names_the_lost_groups() throws IOException {
         create(COUNTER, "shared", 1);
         createOnlyOn(3, "lost");

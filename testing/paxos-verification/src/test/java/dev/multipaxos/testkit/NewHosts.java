@@ -110,10 +110,14 @@ final class NewHosts implements AutoCloseable {
         return startAll();
     }
 
+    /** Starts all hosts, and waits until any one of them may stop. A majority can elect a leader before that. */
     NewHosts startAll() {
         addresses.keySet().forEach(this::start);
-        Cluster.await(
-                () -> running.values().stream().allMatch(host -> host.status().catalogLeader() != 0));
+        Cluster.await(() -> running.values().stream()
+                .map(PaxosHost::status)
+                .allMatch(status -> status.catalogLeader() != 0
+                        && status.inTouch().size() == addresses.size() - 1
+                        && status.catalog().membership().awaitedFounders().isEmpty()));
         return this;
     }
 

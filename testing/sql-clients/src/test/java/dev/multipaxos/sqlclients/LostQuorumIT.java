@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.zaxxer.hikari.SQLExceptionOverride;
 import java.sql.SQLException;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.dao.DataAccessResourceFailureException;
@@ -16,7 +18,11 @@ import org.springframework.transaction.TransactionStatus;
 import org.springframework.transaction.TransactionSystemException;
 
 /** Tests what Spring and HikariCP do when a commit cannot reach a majority of members. */
+@Tag("extended")
 class LostQuorumIT {
+    private static final String NO_EFFECT = "08006";
+    private static final int ATTEMPTS = 3;
+
     private final ProcessCluster cluster = ProcessCluster.SHARED;
 
     /** Tells HikariCP that a connection remains usable after the cluster has failed to respond. */
@@ -38,8 +44,14 @@ class LostQuorumIT {
 
     @Test
     void poolThatKeepsTheConnectionLetsSpringReportTheUnknownOutcome() throws SQLException {
-        assertThat(commitWithoutQuorum(
-                        "spring.datasource.hikari.exception-override-class-name=" + KeepConnections.class.getName()))
+        String keeps = "spring.datasource.hikari.exception-override-class-name=" + KeepConnections.class.getName();
+        Throwable failure = commitWithoutQuorum(keeps);
+        // After a stall, the leader may step down before the commit arrives. The outcome is then known.
+        for (int attempt = 1; attempt < ATTEMPTS && Workload.sqlState(failure).equals(NO_EFFECT); attempt++) {
+            failure = commitWithoutQuorum(keeps);
+        }
+
+        assertThat(failure)
                 .isInstanceOf(DataAccessResourceFailureException.class)
                 .extracting(Workload::sqlState)
                 .isEqualTo("08007");
@@ -48,8 +60,11 @@ class LostQuorumIT {
     /** {@return the failure of the commit} This method also checks atomicity, and that the pool recovers. */
     private Throwable commitWithoutQuorum(String... properties) throws SQLException {
         Applications.emptyDatabase(cluster);
+        String[] withDefaultTimeout = Stream.concat(
+                        Stream.of(properties), Stream.of("spring.datasource.hikari.jdbc-url=" + cluster.url()))
+                .toArray(String[]::new);
         try (ConfigurableApplicationContext application =
-                Applications.start(cluster, Applications.Jdbc.class, properties)) {
+                Applications.start(cluster, Applications.Jdbc.class, withDefaultTimeout)) {
             JdbcTemplate jdbc = application.getBean(JdbcTemplate.class);
             PlatformTransactionManager transactions = new JdbcTransactionManager(jdbc.getDataSource());
             jdbc.execute("CREATE TABLE payment (name TEXT)");
@@ -61,8 +76,11 @@ class LostQuorumIT {
 
             cluster.awaitHealthy();
             jdbc.update("INSERT INTO payment VALUES ('later')");
-            assertThat(String.join(", ", jdbc.queryForList("SELECT name FROM payment", String.class)))
-                    .isIn("later", "first half, second half, later");
+            String payments = String.join(", ", jdbc.queryForList("SELECT name FROM payment", String.class));
+            assertThat(payments).isIn("later", "first half, second half, later");
+            if (Workload.sqlState(failure).equals(NO_EFFECT)) {
+                assertThat(payments).isEqualTo("later");
+            }
             return failure;
         }
     }

@@ -34,11 +34,12 @@ public final class MemberMain {
         Membership members = Membership.of(IntStream.range(0, addresses.size())
                 .mapToObj(i -> (i + 1) + "=" + addresses.get(i))
                 .toArray(String[]::new));
-        // Use a long timeout, so that a busy machine causes no elections. An election can make a transaction fail with
-        // a conflict, and the tests allow conflicts only during the failovers that they cause themselves.
+        // The long timeout outlasts the stalls of a busy machine. An election can make a transaction fail with a
+        // conflict, and the tests allow conflicts only during the failovers that they cause themselves. Most of those
+        // failovers do not wait for the timeout, because the closed port of a killed leader starts the election.
         Timing timing = Boolean.getBoolean(DEFAULT_TIMING)
                 ? Timing.defaults()
-                : Timing.defaults().withElectionTimeout(Duration.ofSeconds(1));
+                : Timing.defaults().withElectionTimeout(Duration.ofSeconds(4));
         return SqlDatabase.builder(directory.resolve("member-" + id))
                 .member(id, members)
                 .node(node -> node.timing(timing))

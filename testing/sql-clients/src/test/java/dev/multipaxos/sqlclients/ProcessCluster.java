@@ -16,20 +16,29 @@ final class ProcessCluster implements Deployment {
 
     private ProcessCluster() {}
 
+    /** {@return a URL with the driver's default timeout} */
     String url() {
         return members.url();
+    }
+
+    /** {@return a URL whose timeout outlasts a failover that waits for the members' long election timeout} */
+    private String patientUrl() {
+        return url() + "?timeout=1m";
     }
 
     @Override
     public void connect(GenericApplicationContext application) {
         Map<String, Object> properties = Map.of(
-                "spring.datasource.url", url(), "spring.datasource.driver-class-name", "dev.multipaxos.sql.SqlDriver");
+                "spring.datasource.url",
+                patientUrl(),
+                "spring.datasource.driver-class-name",
+                "dev.multipaxos.sql.SqlDriver");
         application.getEnvironment().getPropertySources().addLast(new MapPropertySource("cluster", properties));
     }
 
     @Override
     public DataSource dataSource(String settings) {
-        return new SqlDataSource(url() + "?" + settings);
+        return new SqlDataSource(patientUrl() + (settings.isEmpty() ? "" : "&" + settings));
     }
 
     @Override
