@@ -42,6 +42,23 @@
       <groupId>dev.multipaxos</groupId>
       <artifactId>paxos-testkit</artifactId>
     </dependency>
+    <!-- Scripts start the SQL shell and the training of class archives from examples.jar. Neither needs the exclusions. -->
+    <dependency>
+      <groupId>dev.multipaxos</groupId>
+      <artifactId>paxos-tools</artifactId>
+      <version>${project.version}</version>
+      <scope>runtime</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>dev.multipaxos</groupId>
+          <artifactId>paxos-rocksdb</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>com.fasterxml.jackson.core</groupId>
+          <artifactId>jackson-core</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
@@ -98,34 +115,6 @@
   <build>
     <plugins>
       <plugin>
-        <!-- Scripts start the SQL shell from examples.jar. A dependency on paxos-tools would make the first run of
-             bin/kv download RocksDB and build the tool's archives, so this module compiles the shell's sources. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-compile</id>
-            <configuration>
-              <compileSourceRoots>
-                <root>${project.basedir}/src/main/java</root>
-                <root>${project.basedir}/../paxos-tools/src/main/java</root>
-              </compileSourceRoots>
-              <includes>
-                <include>dev/multipaxos/examples/**/*.java</include>
-                <include>dev/multipaxos/sql/shell/*.java</include>
-                <include>dev/multipaxos/tools/Sql*.java</include>
-                <include>dev/multipaxos/tools/ArchiveTraining.java</include>
-                <include>dev/multipaxos/tools/CommandFailed.java</include>
-                <include>dev/multipaxos/tools/FileBackupKeys.java</include>
-                <include>dev/multipaxos/tools/Setting.java</include>
-                <include>dev/multipaxos/tools/TlsOptions.java</include>
-                <include>dev/multipaxos/tools/package-info.java</include>
-              </includes>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
         <configuration>
@@ -149,6 +138,7 @@
                 <exclude>META-INF/versions/*/module-info.class</exclude>
                 <exclude>META-INF/MANIFEST.MF</exclude>
                 <exclude>META-INF/io.netty.versions.properties</exclude>
+                <exclude>META-INF/maven/io.netty/netty-transport-native-epoll/**</exclude>
                 <exclude>META-INF/LICENSE*</exclude>
                 <exclude>META-INF/NOTICE*</exclude>
               </excludes>

@@ -95,6 +95,14 @@
   <build>
     <plugins>
       <plugin>
+        <!-- This module is installed although it is not published, so that the examples can be tested by themselves. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-install-plugin</artifactId>
+        <configuration>
+          <skip>false</skip>
+        </configuration>
+      </plugin>
+      <plugin>
         <!-- Builds the self-contained jar of the command. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
@@ -123,6 +131,7 @@
                 <exclude>META-INF/versions/*/module-info.class</exclude>
                 <exclude>META-INF/MANIFEST.MF</exclude>
                 <exclude>META-INF/io.netty.versions.properties</exclude>
+                <exclude>META-INF/maven/io.netty/netty-transport-native-epoll/**</exclude>
               </excludes>
             </filter>
             <filter>

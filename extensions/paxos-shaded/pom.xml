@@ -50,11 +50,6 @@
         <configuration>
           <!-- Otherwise a second build would shade the jar that is already shaded. -->
           <forceCreation>true</forceCreation>
-          <archive>
-            <manifestEntries>
-              <Automatic-Module-Name>dev.multipaxos.shaded</Automatic-Module-Name>
-            </manifestEntries>
-          </archive>
         </configuration>
       </plugin>
       <plugin>
@@ -91,6 +86,7 @@
                     <exclude>**/module-info.class</exclude>
                     <exclude>google/**</exclude>
                     <exclude>META-INF/INDEX.LIST</exclude>
+                    <exclude>META-INF/MANIFEST.MF</exclude>
                     <exclude>META-INF/io.netty.versions.properties</exclude>
                     <exclude>META-INF/native-image/**</exclude>
                     <exclude>META-INF/services/reactor.*</exclude>
@@ -99,6 +95,11 @@
               </filters>
               <transformers>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
+                <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
+                  <manifestEntries>
+                    <Automatic-Module-Name>dev.multipaxos.shaded</Automatic-Module-Name>
+                  </manifestEntries>
+                </transformer>
               </transformers>
             </configuration>
           </execution>

@@ -42,7 +42,7 @@ import picocli.CommandLine.Spec;
 /**
  * {@code paxos sql}. It has its own command line, because its arguments are SQL and it reads standard input.
  *
- * <p>The module {@code examples} also compiles the classes {@code Sql*}, so they must not use RocksDB or Jackson.
+ * <p>The classes {@code Sql*} also run from {@code examples.jar}, so they must not use RocksDB or Jackson.
  */
 @Command(
         name = "sql",
