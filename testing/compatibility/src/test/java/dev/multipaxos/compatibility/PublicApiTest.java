@@ -35,6 +35,7 @@ import java.util.zip.ZipOutputStream;
 import javassist.CtClass;
 import javassist.Modifier;
 import javassist.NotFoundException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -60,11 +61,22 @@ class PublicApiTest {
         return Version.earlier().stream().map(Version.EARLIER::resolve).toList();
     }
 
+    static List<Path> olderVersions() throws IOException {
+        return Version.older().stream().map(Version.EARLIER::resolve).toList();
+    }
+
     static List<Path> versionsWithShadedJar() throws IOException {
         return Version.earlier().stream()
                 .filter(Version::hasIntegrations)
                 .map(Version.EARLIER::resolve)
                 .toList();
+    }
+
+    @Test
+    void every_directory_of_an_earlier_version_is_listed_as_a_release() throws IOException {
+        try (Stream<Path> places = Files.list(Version.EARLIER)) {
+            assertThat(places.filter(Files::isDirectory)).containsExactlyInAnyOrderElementsOf(versions());
+        }
     }
 
     @Test
@@ -82,9 +94,19 @@ class PublicApiTest {
                 .isEqualTo(NOT_YET_RELEASED);
     }
 
+    @Test
+    void the_public_api_of_the_previous_release_is_still_available() throws IOException {
+        assertAvailable(Version.EARLIER.resolve(Version.previous()));
+    }
+
     @ParameterizedTest
-    @MethodSource("versions")
-    void the_public_api_of_an_earlier_version_is_still_available(Path version) throws IOException {
+    @Tag("slow")
+    @MethodSource("olderVersions")
+    void the_public_api_of_an_older_version_is_still_available(Path version) throws IOException {
+        assertAvailable(version);
+    }
+
+    private static void assertAvailable(Path version) throws IOException {
         List<JApiCmpArchive> now = new ArrayList<>();
         for (Path jar : jars(version)) {
             now.add(archive(module(jar), directory(module(jar)).resolve("target/classes")));
@@ -94,6 +116,7 @@ class PublicApiTest {
 
     /** The relocated libraries are not API, so the API of an earlier shaded jar is that of the jars that it bundled. */
     @ParameterizedTest
+    @Tag("slow")
     @MethodSource("versionsWithShadedJar")
     void the_shaded_jar_still_has_the_public_api_of_an_earlier_version(Path version) throws IOException {
         assumeTrue(Files.isRegularFile(Version.location(PaxosNode.class)), "mvn test builds no jars: run mvn verify");

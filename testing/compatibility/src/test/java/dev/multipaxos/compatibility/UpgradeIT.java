@@ -5,13 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.multipaxos.Codec;
-import dev.multipaxos.Member;
-import dev.multipaxos.MembershipChange;
-import dev.multipaxos.PaxosNode;
 import dev.multipaxos.fixtures.Ports;
-import dev.multipaxos.storage.FileStorage;
-import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -34,6 +28,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,12 +39,15 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Checks that the current version opens data of earlier versions, and that members of an earlier version and of the
  * current version can form one cluster. The test programs are compiled for the earlier version. Each program runs in a
- * separate process, either with the jars of that version or with the current jars.
+ * separate process, either with the jars of that version or with the current jars. This class tests the previous
+ * release, and {@link OlderUpgradeIT} the others.
  */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS) // The subclass selects other versions.
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // a program that hangs cannot be interrupted
+@Tag("slow")
 class UpgradeIT {
 
-    private static final List<ServiceKind> STORES = List.of(ServiceKind.STORE, ServiceKind.SQL);
+    static final List<ServiceKind> STORES = List.of(ServiceKind.STORE, ServiceKind.SQL);
 
     /** The services that need {@link Version#hasIntegrations}. They start their members with {@code cluster(...)}. */
     private static final List<ServiceKind> INTEGRATIONS =
@@ -60,29 +59,19 @@ class UpgradeIT {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path place;
 
-    private MixedCluster cluster;
+    MixedCluster cluster;
 
-    static List<String> versions() throws IOException {
-        return Version.earlier();
+    List<String> versions() throws IOException {
+        return List.of(Version.previous());
     }
 
     /** {@return the earlier versions that support membership changes, durable state machines, hosts, SQL and ranges} */
-    static List<String> versionsWithServices() throws IOException {
+    List<String> versionsWithServices() throws IOException {
         return versions().stream().filter(Version::hasServices).toList();
     }
 
-    static List<String> versionsWithFixedMembers() throws IOException {
-        return versions().stream().filter(name -> !Version.hasServices(name)).toList();
-    }
-
-    static List<String> versionsWithIntegrations() throws IOException {
+    List<String> versionsWithIntegrations() throws IOException {
         return versions().stream().filter(Version::hasIntegrations).toList();
-    }
-
-    static List<String> versionsWithSqlFormat1() throws IOException {
-        return versionsWithServices().stream()
-                .filter(name -> !Version.hasIntegrations(name))
-                .toList();
     }
 
     /** {@return all services that an earlier version can run} */
@@ -92,17 +81,17 @@ class UpgradeIT {
                 .toList();
     }
 
-    private static Version earlier(String version) {
+    static Version earlier(String version) {
         return Version.earlier(version, programs.resolve(version));
     }
 
     /** {@return the current library, with the programs that were compiled for an earlier version} */
-    private static Version today(String version) {
+    static Version today(String version) {
         return Version.today(programs.resolve(version));
     }
 
     @BeforeAll
-    static void compilePrograms() throws IOException {
+    void compilePrograms() throws IOException {
         for (String version : versions()) {
             earlier(version).compile(Files.createDirectory(programs.resolve(version)));
         }
@@ -149,70 +138,6 @@ class UpgradeIT {
         }
 
         cluster.stopClientsAndVerify();
-    }
-
-    /**
-     * Runs with the earlier versions that have a fixed membership. These versions cannot read membership changes in the
-     * log.
-     */
-    @ParameterizedTest
-    @MethodSource("versionsWithFixedMembers")
-    void a_member_of_an_earlier_version_participates_until_the_membership_changes(String version) throws IOException {
-        List<String> addresses = Ports.freeAddresses(4);
-        cluster.configure("1=%s,2=%s,3=%s".formatted(addresses.toArray()));
-        cluster.start(1, today(version));
-        cluster.start(2, today(version));
-        cluster.start(3, earlier(version));
-        cluster.startClient("now", 4, today(version));
-        cluster.awaitMore();
-        // Restart member 3 in case it is the leader, because a joining node cannot follow a leader that runs the
-        // earlier version.
-        cluster.kill(3);
-        cluster.awaitMore();
-        cluster.start(3, earlier(version));
-        cluster.awaitCaughtUp(3);
-        try (PaxosNode<String, String> added = PaxosNode.builder(new Lanes(), Codec.utf8(), Codec.utf8())
-                .join(new Member(4, addresses.get(3)), addresses.get(0))
-                .storage(FileStorage.at(cluster.directory(4)))
-                .transport(NettyTransport.tcp())
-                .start()) {
-            MembershipChange change = added.members().add(4);
-            await().atMost(TIMEOUT)
-                    .untilAsserted(() -> assertThat(change.progress().why())
-                            .containsPattern("node 3[ ,]")
-                            .contains("runs a version of the library that does not support membership changes"));
-            cluster.awaitMore();
-            cluster.kill(3);
-            assertThat(change.future().join()).containsExactly(1, 2, 3, 4);
-            cluster.awaitMore();
-
-            cluster.start(3, earlier(version));
-            await().atMost(TIMEOUT)
-                    .until(() -> cluster.log(3).contains("start it with the library of the other members"));
-            cluster.kill(3);
-            cluster.start(3, today(version));
-            cluster.awaitCaughtUp(3);
-        }
-    }
-
-    /** The library has recorded its feature level in the directory, and the journal no longer has that command. */
-    @ParameterizedTest
-    @MethodSource("versionsWithSqlFormat1")
-    void the_downgraded_first_host_of_a_grown_cluster_is_started_with_the_later_library(String version)
-            throws IOException {
-        try (GrownHostService hosts =
-                new GrownHostService(id -> cluster.directory(id).resolve("HOST"))) {
-            hosts.grow();
-            hosts.stop(1);
-            cluster.configureServices("HOST/1=" + hosts.address(1));
-            cluster.start(1, earlier(version));
-            assertThat(cluster.member(1).awaitExit()).isNotZero();
-            assertThat(cluster.log(1)).contains("start it with the library of the other members, or a later one");
-
-            hosts.join(1);
-            hosts.stop(2);
-            hosts.assertServes();
-        }
     }
 
     /**
@@ -369,53 +294,10 @@ class UpgradeIT {
     }
 
     /**
-     * Throughout the test, clients of both versions write, and so do the members themselves. Member 1 is upgraded
-     * first, and is then rolled back. It is upgraded again after the other members. After that last upgrade, the SQL
-     * database writes its commands to the log in a newer format (format 2).
-     */
-    @ParameterizedTest
-    @MethodSource("versionsWithSqlFormat1")
-    void stores_install_snapshots_from_the_other_version_and_sql_switches_its_format(String version) throws Exception {
-        bootstrap(3, earlier(version), STORES);
-        cluster.startClient("then", 2, earlier(version));
-        cluster.startClient("now", 1, today(version));
-        cluster.awaitMore();
-        for (int id = 1; id <= 3; id++) {
-            cluster.awaitCaughtUp(id);
-        }
-        JdbcChecks jdbc = new JdbcChecks(cluster.addresses(ServiceKind.SQL));
-        jdbc.assertWritesAreRefused();
-
-        catchUpBySnapshot(1, STORES, today(version), earlier(version));
-        catchUpBySnapshot(1, STORES, earlier(version), today(version));
-        // The command "set up" runs the SQL migrations again. It must succeed although they are already applied.
-        assertThat(cluster.member(2).ask("set up")).isEqualTo(ServiceMember.DONE);
-        jdbc.assertWritesAreRefused();
-
-        cluster.replace(1, today(version));
-        jdbc.createTrigger();
-        jdbc.writeWithoutPauseDuring(() -> {
-            cluster.awaitMore();
-            cluster.awaitOwnWrites();
-        });
-
-        cluster.awaitCaughtUp(1);
-        cluster.stop(1);
-        cluster.start(1, earlier(version));
-        assertThat(cluster.member(1).awaitExit()).isNotZero();
-        assertThat(cluster.log(1)).contains("level 8: start it with the library of the other members");
-        cluster.start(1, today(version));
-        assertThat(cluster.member(1).ask("set up")).isEqualTo(ServiceMember.DONE);
-        cluster.awaitOwnWrites();
-        cluster.stopClientsAndVerify();
-        jdbc.assertTriggerCountedEachStep();
-    }
-
-    /**
      * Keeps a member down until the commands that it missed are gone from the disks and the memory of the two other
      * members.
      */
-    private void catchUpBySnapshot(int lagging, List<ServiceKind> stores, Version ofLagging, Version ofOthers) {
+    void catchUpBySnapshot(int lagging, List<ServiceKind> stores, Version ofLagging, Version ofOthers) {
         cluster.stop(lagging);
         // A lane (a client's sequence of numbered commands) has at most one command in flight. If n is the lane's last
         // acknowledged number, command n + 2 has therefore not been proposed yet, and the stopped member will miss it.
@@ -505,7 +387,7 @@ class UpgradeIT {
         cluster.stopClientsAndVerify();
     }
 
-    private void bootstrap(int size, Version version, List<ServiceKind> services) {
+    void bootstrap(int size, Version version, List<ServiceKind> services) {
         Iterator<String> addresses = Ports.freeAddresses(size * services.size()).iterator();
         StringJoiner founders = new StringJoiner(";");
         for (ServiceKind service : services) {

@@ -50,14 +50,21 @@ record Version(String name, List<Path> classPath) {
             "LockChecker",
             "CursorChecker");
 
-    /** {@return the names of all earlier versions whose jars are kept} */
+    /** {@return the names of all earlier versions whose jars are kept, oldest first} */
     static List<String> earlier() throws IOException {
-        try (Stream<Path> places = Files.list(EARLIER)) {
-            return places.filter(Files::isDirectory)
-                    .map(place -> place.getFileName().toString())
-                    .sorted()
-                    .toList();
-        }
+        return Files.readAllLines(EARLIER.resolve("releases.txt"));
+    }
+
+    /** {@return the name of the previous release} */
+    static String previous() throws IOException {
+        List<String> all = earlier();
+        return all.get(all.size() - 1);
+    }
+
+    /** {@return the names of the versions before the previous release} */
+    static List<String> older() throws IOException {
+        List<String> all = earlier();
+        return all.subList(0, all.size() - 1);
     }
 
     /** {@return the earlier version with the given name} */
