@@ -12,7 +12,7 @@
 
   <artifactId>paxos-slowest-tests</artifactId>
   <name>Multipaxos :: Slowest tests</name>
-  <description>Prints the slowest tests at the end of the build; not published</description>
+  <description>Prints the slowest tests and the test time of each module at the end of the build; not published</description>
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>

@@ -7,10 +7,12 @@ import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import javax.xml.parsers.ParserConfigurationException;
 import javax.xml.parsers.SAXParserFactory;
 import org.xml.sax.Attributes;
@@ -18,23 +20,26 @@ import org.xml.sax.SAXException;
 import org.xml.sax.helpers.DefaultHandler;
 
 /**
- * Prints the slowest test methods in the reports of Surefire and Failsafe. A module that a profile adds may still be
- * running, so a file that disappears or is incomplete does not fail the build.
+ * Prints the tests that exceed the limit of {@code docs/internals/testing.md}, and the time of each module's tests,
+ * from the reports of Surefire and Failsafe. A module that a profile adds may still be running, so a file that
+ * disappears or is incomplete does not fail the build.
  */
 public final class SlowestTests {
 
-    private static final int SHOWN = 10;
+    private static final int LIMIT_SECONDS = 2;
+
+    private final Map<String, Double> secondsByTest = new TreeMap<>();
+    private final Map<String, Double> secondsByModule = new TreeMap<>();
 
     private SlowestTests() {}
 
     /** Takes the project's directory, and the time at which the build started. */
     public static void main(String[] args) throws IOException {
-        System.out.println("The slowest tests:");
-        list(Path.of(args[0]), Instant.parse(args[1])).forEach(System.out::println);
+        report(Path.of(args[0]), Instant.parse(args[1])).forEach(System.out::println);
     }
 
-    static List<String> list(Path project, Instant buildStart) throws IOException {
-        Map<String, Double> seconds = new TreeMap<>();
+    static List<String> report(Path project, Instant buildStart) throws IOException {
+        SlowestTests times = new SlowestTests();
         Files.walkFileTree(project, new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
@@ -42,7 +47,8 @@ public final class SlowestTests {
                 if (name.startsWith("TEST-")
                         && name.endsWith(".xml")
                         && !attributes.lastModifiedTime().toInstant().isBefore(buildStart)) {
-                    addReport(file, seconds);
+                    String path = project.relativize(file).toString().replace('\\', '/');
+                    times.add(file, path.replaceFirst("/target/.*", ""));
                 }
                 return FileVisitResult.CONTINUE;
             }
@@ -52,28 +58,55 @@ public final class SlowestTests {
                 return FileVisitResult.CONTINUE;
             }
         });
-        return seconds.entrySet().stream()
-                .sorted(Map.Entry.<String, Double>comparingByValue().reversed())
-                .limit(SHOWN)
-                .map(test -> String.format(Locale.ROOT, "%7.1f s  %s", test.getValue(), test.getKey()))
-                .toList();
+        times.secondsByTest.values().removeIf(seconds -> seconds <= LIMIT_SECONDS);
+
+        List<String> lines = new ArrayList<>();
+        lines.add("Tests that took more than " + LIMIT_SECONDS + " s: " + times.secondsByTest.size());
+        ranked(times.secondsByTest).forEach(lines::add);
+        lines.add("The time of all tests in each module:");
+        ranked(times.secondsByModule).forEach(lines::add);
+        return lines;
     }
 
-    /** Adds the time of each test case to its method, so that a parameterized test counts as one. */
-    private static void addReport(Path report, Map<String, Double> seconds) {
+    private static Stream<String> ranked(Map<String, Double> seconds) {
+        return seconds.entrySet().stream()
+                .sorted(Map.Entry.<String, Double>comparingByValue().reversed())
+                .map(each -> String.format(Locale.ROOT, "%7.1f s  %s", each.getValue(), each.getKey()));
+    }
+
+    /**
+     * Adds the report of one class. A parameterized test counts as one. The time that the class spends outside its
+     * methods counts as a test named {@code (setup)}.
+     */
+    private void add(Path report, String module) {
         try {
             SAXParserFactory.newDefaultInstance().newSAXParser().parse(report.toFile(), new DefaultHandler() {
+                private String setup = "";
+
                 @Override
-                public void startElement(String uri, String localName, String element, Attributes test) {
-                    if (element.equals("testcase")) {
-                        String type = test.getValue("classname").replaceFirst(".*\\.", "");
-                        String method = test.getValue("name").replaceFirst("(?s)\\W.*", "");
-                        seconds.merge(type + "#" + method, Double.valueOf(test.getValue("time")), Double::sum);
+                public void startElement(String uri, String localName, String element, Attributes attributes) {
+                    if (element.equals("testsuite")) {
+                        setup = simpleName(attributes.getValue("name")) + " (setup)";
+                        secondsByTest.merge(setup, seconds(attributes), Double::sum);
+                        secondsByModule.merge(module, seconds(attributes), Double::sum);
+                    } else if (element.equals("testcase")) {
+                        String method = attributes.getValue("name").replaceFirst("(?s)\\W.*", "");
+                        String test = simpleName(attributes.getValue("classname")) + "#" + method;
+                        secondsByTest.merge(test, seconds(attributes), Double::sum);
+                        secondsByTest.merge(setup, -seconds(attributes), Double::sum);
                     }
                 }
             });
         } catch (IOException | SAXException | ParserConfigurationException e) {
             System.out.println("Cannot read " + report + ": " + e.getMessage());
         }
+    }
+
+    private static String simpleName(String type) {
+        return type.substring(type.lastIndexOf('.') + 1);
+    }
+
+    private static double seconds(Attributes attributes) {
+        return Double.parseDouble(attributes.getValue("time"));
     }
 }

@@ -15,28 +15,52 @@ class SlowestTestsTest {
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
     @Test
-    void methods_of_all_modules_are_ranked_by_their_total_time(@TempDir Path project) throws IOException {
-        report(project.resolve("a"), START, "<testcase classname='p.ATest' name='plain' time='2.5'/>");
-        report(project.resolve("group/b"), START, """
+    void every_method_above_two_seconds_and_every_module_is_ranked_by_its_total_time(@TempDir Path project)
+            throws IOException {
+        write(project.resolve("a"), START, """
+                <testsuite name='p.ATest' time='4.5'>
+                <testcase classname='p.ATest' name='plain' time='2.5'/>
+                <testcase classname='p.ATest' name='at_the_limit' time='2.0'/>
+                </testsuite>""");
+        write(project.resolve("group/b"), START, """
+                <testsuite name='p.BTest' time='3.1'>
                 <testcase classname='p.BTest' name='seeds(long)[1]' time='1.0'/>
-                <testcase classname='p.BTest' name='seeds(long)[2]' time='2.0'/>""");
+                <testcase classname='p.BTest' name='seeds(long)[2]' time='2.0'/>
+                </testsuite>""");
 
-        assertThat(SlowestTests.list(project, START))
-                .containsExactly("    3.0 s  BTest#seeds", "    2.5 s  ATest#plain");
+        assertThat(SlowestTests.report(project, START))
+                .containsExactly(
+                        "Tests that took more than 2 s: 2",
+                        "    3.0 s  BTest#seeds",
+                        "    2.5 s  ATest#plain",
+                        "The time of all tests in each module:",
+                        "    4.5 s  a",
+                        "    3.1 s  group/b");
+    }
+
+    @Test
+    void a_slow_setup_is_listed_although_its_methods_are_quick(@TempDir Path project) throws IOException {
+        write(project.resolve("a"), START, """
+                <testsuite name='p.ATest' time='9.5'>
+                <testcase classname='p.ATest' name='quick' time='0.5'/>
+                </testsuite>""");
+
+        assertThat(SlowestTests.report(project, START)).contains("    9.0 s  ATest (setup)", "    9.5 s  a");
     }
 
     @Test
     void reports_of_earlier_builds_and_incomplete_reports_are_left_out(@TempDir Path project) throws IOException {
-        report(project.resolve("a"), START.minusSeconds(10), "<testcase classname='p.ATest' name='old' time='9'/>");
-        report(project.resolve("b"), START, "<testcase classname='p.BTest' na");
+        write(project.resolve("a"), START.minusSeconds(10), "<testsuite name='p.ATest' time='9'/>");
+        write(project.resolve("b"), START, "<testsuite name='p.BTest' ti");
 
-        assertThat(SlowestTests.list(project, START)).isEmpty();
+        assertThat(SlowestTests.report(project, START))
+                .containsExactly("Tests that took more than 2 s: 0", "The time of all tests in each module:");
     }
 
-    private static void report(Path module, Instant written, String cases) throws IOException {
+    private static void write(Path module, Instant written, String report) throws IOException {
         Path file = Files.createDirectories(module.resolve("target/surefire-reports"))
                 .resolve("TEST-p.xml");
-        Files.writeString(file, "<testsuite>" + cases + "</testsuite>");
+        Files.writeString(file, report);
         Files.setLastModifiedTime(file, FileTime.from(written));
     }
 }
