@@ -67,23 +67,14 @@
     <!-- Failsafe ignores -DskipTests, so skipITs follows it here. -->
     <skipTests>false</skipTests>
     <skipITs>${skipTests}</skipITs>
-    <!-- The profile "all" adds the tests that the default build leaves out, and "nightly" measures coverage. -->
-    <oldest-libraries.phase>none</oldest-libraries.phase>
-    <planted-bugs.phase>none</planted-bugs.phase>
-    <searches.phase>none</searches.phase>
-    <!-- The long tests, mostly seeded or exhaustive searches. They run at a low priority, so they must not depend on real time. -->
-    <searches>
-      ChangingMembersTest, HostileBytesTest, LongOutageTest, PermanentLinkFailuresTest, RandomSchedulesTest,
-      CrashEnumerationTest, RotMatrixTest, SnapshotCrashTest, SnapshotRotTest,
-      BrokenLedgersTest,
-      DifferingCopiesTest, DiskFaultsTest, ExplorerTest, FullDiskDayTest, HostSimulationTest, HostedRangesTest,
-      HostPlacementSearchTest, ImpostorFaultsTest, LeakCheckTest, RangeModelTest, ReductionTest, SimulationTest, TimersTest
-    </searches>
-    <!-- The default build leaves out the tests with the tag "slow", and runs those with the tag "scaled" with fewer iterations. -->
-    <excludedGroups>slow</excludedGroups>
+    <!-- Selects the tests by their JUnit tags; see "Tiers" in docs/internals/testing.md. -->
+    <test.tags>!(slow | extended)</test.tags>
+    <test.tags.unit>!(search | planted) &amp; (${test.tags})</test.tags.unit>
+    <test.tags.integration>${test.tags}</test.tags.integration>
+    <!-- The tests with the tag "scaled" run fewer iterations. -->
     <test.quick>true</test.quick>
-    <!-- Selects tests by tag, without affecting the executions that the profile "all" adds. -->
-    <test.tags/>
+    <!-- The searches, the planted bugs and the run with the oldest libraries have their own JVMs, which the profile "all" enables. -->
+    <test.separate.phase>none</test.separate.phase>
     <!-- The output of each test class goes to a file beside its report. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- Netty tracks every buffer. A stack trace for each read and write would stall its threads for many seconds. -->
@@ -98,8 +89,6 @@
     <test.priorities>-XX:ThreadPriorityPolicy=1 -XX:-PrintWarnings</test.priorities>
     <!-- The tests that check log output must read Logback's modules. -->
     <test.reads/>
-    <!-- The integration tests, which start processes. The profile "all" runs all of them. -->
-    <test.processes>HelloCounterIT, ArchiveIT</test.processes>
     <jacoco.skip>true</jacoco.skip>
     <argLine/>
     <!-- A module that is not published is not installed either. -->
@@ -343,10 +332,6 @@
           <version>3.6.1</version>
           <configuration>
             <argLine>@{argLine} ${test.jvm} ${test.reads}</argLine>
-            <excludes>
-              <!-- The planted bugs and the searches have their own executions. -->
-              <exclude>**/*$*, PlantedBugsTest, ${searches}</exclude>
-            </excludes>
             <!-- The tests of a module share one JVM, so their order must be the same on every machine. -->
             <runOrder>alphabetical</runOrder>
             <environmentVariables>
@@ -361,12 +346,12 @@
             <execution>
               <id>default-test</id>
               <configuration>
-                <groups>${test.tags}</groups>
+                <groups>${test.tags.unit}</groups>
               </configuration>
             </execution>
             <execution>
               <id>searches</id>
-              <phase>${searches.phase}</phase>
+              <phase>${test.separate.phase}</phase>
               <goals>
                 <goal>test</goal>
               </goals>
@@ -374,12 +359,7 @@
                 <forkCount>2</forkCount>
                 <!-- The searches run at nice 10, so that tests with real timeouts in other modules get the CPU first. -->
                 <argLine>@{argLine} ${test.optimized} ${test.priorities} -XX:JavaPriority5_To_OSPriority=10 -XX:CompilerThreadPriority=10 ${test.reads}</argLine>
-                <includes>
-                  <include>${searches}</include>
-                </includes>
-                <excludes>
-                  <exclude>**/*$*</exclude>
-                </excludes>
+                <groups>search &amp; (${test.tags})</groups>
               </configuration>
             </execution>
             <execution>
@@ -441,9 +421,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <includes>
-              <include>${test.processes}</include>
-            </includes>
+            <groups>${test.tags.integration}</groups>
           </configuration>
         </plugin>
         <plugin>
@@ -689,7 +667,19 @@
       </modules>
     </profile>
     <profile>
-      <!-- A test that -Dtest names runs in full. -->
+      <!-- Runs all tiers, unless -Dtest.tags selects some, and repeats tests with the oldest supported libraries. -->
+      <id>all</id>
+      <modules>
+        <module>testing/sql-clients</module>
+      </modules>
+      <properties>
+        <test.tags>any() | none()</test.tags>
+        <test.quick>false</test.quick>
+        <test.separate.phase>test</test.separate.phase>
+      </properties>
+    </profile>
+    <profile>
+      <!-- A test that -Dtest names runs once and in full, whatever its tags are. This profile overrides "all". -->
       <id>named-tests</id>
       <activation>
         <property>
@@ -697,23 +687,21 @@
         </property>
       </activation>
       <properties>
-        <excludedGroups/>
+        <test.tags.unit/>
         <test.quick>false</test.quick>
+        <test.separate.phase>none</test.separate.phase>
       </properties>
     </profile>
     <profile>
-      <!-- Adds the searches, the other slow tests, the planted bugs, the JDBC frameworks, and the run with the oldest libraries. -->
-      <id>all</id>
-      <modules>
-        <module>testing/sql-clients</module>
-      </modules>
+      <!-- An integration test that -Dit.test names runs whatever its tags are. -->
+      <id>named-integration-tests</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
       <properties>
-        <oldest-libraries.phase>test</oldest-libraries.phase>
-        <planted-bugs.phase>test</planted-bugs.phase>
-        <searches.phase>test</searches.phase>
-        <excludedGroups/>
-        <test.quick>false</test.quick>
-        <test.processes>**/*IT.java</test.processes>
+        <test.tags.integration/>
       </properties>
     </profile>
     <profile>

@@ -104,7 +104,7 @@
         <executions>
           <execution>
             <id>oldest-libraries</id>
-            <phase>${oldest-libraries.phase}</phase>
+            <phase>${test.separate.phase}</phase>
           </execution>
         </executions>
       </plugin>

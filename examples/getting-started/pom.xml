@@ -120,7 +120,8 @@
         <maven.deploy.skip>true</maven.deploy.skip>
         <maven.install.skip>true</maven.install.skip>
         <skipTests>false</skipTests>
-        <skipITs>true</skipITs>
+        <skipITs>${skipTests}</skipITs>
+        <test.tags>!(slow | extended)</test.tags>
         <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
         <fewer.seeds>-Dmultipaxos.simulation.seeds=2</fewer.seeds>
         <!-- The tests end before the optimizing compiler pays for its work. -->
@@ -143,6 +144,9 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
             <version>3.6.1</version>
+            <configuration>
+              <groups>${test.tags}</groups>
+            </configuration>
             <executions>
               <execution>
                 <goals>
@@ -202,11 +206,23 @@
       </build>
     </profile>
     <profile>
-      <!-- Runs all seeds, and the test that starts processes. -->
+      <!-- Runs all seeds. It also runs all tiers, unless -Dtest.tags selects some. -->
       <id>all</id>
       <properties>
-        <skipITs>${skipTests}</skipITs>
+        <test.tags/>
         <fewer.seeds/>
+      </properties>
+    </profile>
+    <profile>
+      <!-- An integration test that -Dit.test names runs whatever its tags are. -->
+      <id>named-integration-tests</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <test.tags/>
       </properties>
     </profile>
   </profiles>

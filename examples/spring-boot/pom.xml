@@ -142,7 +142,7 @@
         </file>
       </activation>
       <properties>
-        <it.test>ManifestIT</it.test>
+        <test.tags>!(slow | extended)</test.tags>
         <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
         <!-- The tests end before the optimizing compiler pays for its work. -->
         <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
@@ -158,6 +158,12 @@
               <compilerArgs>
                 <arg>-Xlint:all,-processing</arg>
               </compilerArgs>
+            </configuration>
+          </plugin>
+          <plugin>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <configuration>
+              <groups>${test.tags}</groups>
             </configuration>
           </plugin>
         </plugins>
@@ -210,10 +216,22 @@
       </build>
     </profile>
     <profile>
-      <!-- Also runs the test that starts processes. -->
+      <!-- Runs all tiers, unless -Dtest.tags selects some. -->
       <id>all</id>
       <properties>
-        <it.test>*IT</it.test>
+        <test.tags/>
+      </properties>
+    </profile>
+    <profile>
+      <!-- An integration test that -Dit.test names runs whatever its tags are. -->
+      <id>named-integration-tests</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <test.tags/>
       </properties>
     </profile>
     <profile>

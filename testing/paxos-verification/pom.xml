@@ -89,30 +89,22 @@
           <execution>
             <!-- Runs in one JVM, which uses all processors. Each bug has its own classes, which run too briefly for the optimizing compiler. -->
             <id>planted-bugs</id>
-            <phase>${planted-bugs.phase}</phase>
+            <phase>${test.separate.phase}</phase>
             <goals>
               <goal>test</goal>
             </goals>
             <configuration>
               <!-- The other executions verify the bytecode, which this one would verify again for each bug. -->
               <argLine>@{argLine} ${test.heap} -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m ${test.priorities} -XX:JavaPriority1_To_OSPriority=10 -Dlogback.configurationFile=planted-bugs-logback.xml</argLine>
-              <includes>
-                <include>**/PlantedBugsTest.java</include>
-              </includes>
-              <excludes>
-                <exclude>**/*$*</exclude>
-              </excludes>
+              <groups>planted &amp; (${test.tags})</groups>
             </configuration>
           </execution>
           <execution>
             <!-- The tests of complete nodes over TCP -->
             <id>oldest-libraries</id>
-            <phase>${oldest-libraries.phase}</phase>
+            <phase>${test.separate.phase}</phase>
             <configuration>
-              <includes>
-                <include>**/SharedThreadTest.java</include>
-                <include>**/NettyTransportContractTest.java</include>
-              </includes>
+              <groups>oldest-libraries</groups>
             </configuration>
           </execution>
         </executions>

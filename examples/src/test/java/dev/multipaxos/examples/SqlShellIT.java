@@ -3,8 +3,10 @@ package dev.multipaxos.examples;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.fixtures.Launcher;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class SqlShellIT {
     @Test
     void the_shell_still_starts_from_the_jar_of_the_examples() {

@@ -18,10 +18,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Counts the classes that a new process loads until its first write, because they determine the cost of a start. */
+@Tag("slow")
 class StartupClassesIT {
     /**
      * The budget for the library's classes and lambdas. The JDK's classes are not counted, because they depend on its

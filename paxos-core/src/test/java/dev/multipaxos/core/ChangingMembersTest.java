@@ -24,6 +24,8 @@ import org.junit.jupiter.api.Test;
  * only seed S.
  */
 @Tag("long")
+@Tag("slow")
+@Tag("search")
 class ChangingMembersTest {
 
     private static final int EVENTS = 4_000;

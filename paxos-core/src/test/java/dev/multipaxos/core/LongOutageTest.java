@@ -10,6 +10,8 @@ import org.junit.jupiter.api.Test;
  * counters must not overflow.
  */
 @Tag("long")
+@Tag("slow")
+@Tag("search")
 class LongOutageTest {
 
     private static final int HOURS = 3 * 60 * 60 * 100; // In ticks of 10 ms.

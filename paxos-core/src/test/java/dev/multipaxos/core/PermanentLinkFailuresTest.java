@@ -12,6 +12,8 @@ import org.junit.jupiter.api.Test;
  * be chosen and leadership must be stable.
  */
 @Tag("long")
+@Tag("slow")
+@Tag("search")
 class PermanentLinkFailuresTest {
 
     private static final Parameters PARAMETERS = new Parameters(16, 32, 2, 10, 1, 1 << 20, 1 << 20, 1 << 20);

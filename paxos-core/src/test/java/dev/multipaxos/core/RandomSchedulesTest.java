@@ -34,13 +34,24 @@ class RandomSchedulesTest {
     private static final int KEPT = 200;
 
     @Test
+    @Tag("slow")
+    @Tag("search")
     void no_schedule_breaks_agreement_and_a_healed_group_makes_progress() {
         run(SEEDS, false);
     }
 
     @Test
+    @Tag("slow")
+    @Tag("search")
     void agreement_holds_if_a_host_reports_a_lost_leader_or_evicts_slots_from_memory_at_any_time() {
         run(SEEDS / 4, true);
+    }
+
+    /** The sample of the default build. */
+    @Test
+    void the_first_schedules_keep_agreement_on_nodes_and_on_hosts() {
+        run(40, false);
+        run(10, true);
     }
 
     private static void run(long usualSeeds, boolean isHosted) {

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -62,6 +63,7 @@ class ZonesTest {
     }
 
     @Test
+    @Tag("slow")
     void phase_1_and_phase_2_quorums_intersect_in_every_small_cluster() {
         int counted = 0;
         for (int members = 1; members <= MEMBERS_MAX; members++) {

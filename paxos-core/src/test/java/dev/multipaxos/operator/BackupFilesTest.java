@@ -62,6 +62,7 @@ class BackupFilesTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(booleans = {false, true})
     void a_backup_with_any_flipped_bit_or_any_other_length_fails_verification(boolean encrypted) throws IOException {
         Path file = samples(encrypted).backup(10);

@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -14,6 +15,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests that decoding any bytes yields a valid object or a {@link WireException}, and allocates little memory. */
 @Timeout(value = 300, threadMode = ThreadMode.SEPARATE_THREAD) // A short stack makes exceptions much cheaper.
+@Tag("slow")
+@Tag("search")
 class HostileBytesTest {
     /** The number of cases per format. */
     private static final int CASES = 7_000;

@@ -45,6 +45,7 @@ class NoncesTest {
     private long slot;
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(longs = {1, 2, 3})
     @Tag("long")
     void a_nonce_is_never_reused_for_different_content(long seed) throws Exception {

@@ -424,7 +424,7 @@ class SkippedSegmentsTest {
         }
     }
 
-    @Tag("slow")
+    @Tag("extended")
     @Test
     void a_power_loss_at_any_operation_of_a_rollover_a_trim_or_a_restart_loses_no_record() throws IOException {
         writeLog(2 * SLOTS_PER_SEGMENT);

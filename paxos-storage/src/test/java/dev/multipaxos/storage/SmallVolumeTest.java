@@ -46,7 +46,7 @@ class SmallVolumeTest {
     @ParameterizedTest
     @ValueSource(ints = {60, 63, 66, 75, 90, 120, 160, 200, 400, 640, 800, 2_000})
     @Tag("long")
-    @Tag("slow")
+    @Tag("extended")
     void a_journal_that_is_trimmed_can_write_many_times_more_bytes_than_the_volume_holds(int tenthsOfSegments)
             throws StorageException {
         long volume = (long) tenthsOfSegments * SEGMENT_BYTES / 10;

@@ -34,6 +34,8 @@ import org.junit.jupiter.api.Test;
  * unsynced data may survive the crash. The old or the new snapshot must be intact, and the journal must be unchanged.
  * In some cases, the test simulates a second crash during the restart.
  */
+@Tag("slow")
+@Tag("search")
 class SnapshotCrashTest {
     private static final Effort EFFORT = new Effort(8, 10);
     private static final Effort NESTED = new Effort(4, 2);

@@ -142,6 +142,7 @@ class ArchiveIT {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(strings = {"-XX:+UseG1GC", "-XX:+UseParallelGC"})
     void the_environment_may_select_a_garbage_collector(String option) {
         String command = unpacked.resolve("bin/paxos").toString();
@@ -151,6 +152,7 @@ class ArchiveIT {
     }
 
     @Test
+    @Tag("slow")
     void a_shell_completes_commands_and_options() {
         String ask = "source '" + unpacked + "/completion/paxos.sh'; compopt() { :; };"
                 + " COMP_WORDS=(paxos mem); COMP_CWORD=1; _complete_paxos; echo \"${COMPREPLY[@]}\";"

@@ -21,6 +21,7 @@ import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -77,6 +78,7 @@ class BackupCommandsTest {
     }
 
     @Test
+    @Tag("slow")
     void recover_prefers_an_intact_directory_to_a_corrupt_one_in_any_order() throws IOException {
         long marker = 0x1122334455667788L;
         try (Cluster cluster = new Cluster(3).overTcp().onFiles(directory).startAll()) {
@@ -162,6 +164,7 @@ class BackupCommandsTest {
     }
 
     @Test
+    @Tag("slow")
     void an_encrypted_backup_is_private_and_verifiable_and_can_be_restored_only_with_its_key() throws IOException {
         String file = path(directory.resolve("monday.paxos"));
         String keys = path(Files.writeString(directory.resolve("keys"), "2026 " + "0123456789abcdef".repeat(4)));
@@ -194,6 +197,7 @@ class BackupCommandsTest {
     }
 
     @Test
+    @Tag("slow")
     void restoring_a_backup_with_a_corrupt_log_requires_the_allow_incomplete_option() throws Exception {
         Path kept = directory.resolve("kept");
         Bookmark last = new Bookmark();

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the command as {@code kubectl exec} would run it in the container image. */
-@Tag("slow")
+@Tag("extended")
 @Timeout(180)
 @EnabledOnOs(OS.LINUX)
 class CommandImageIT {

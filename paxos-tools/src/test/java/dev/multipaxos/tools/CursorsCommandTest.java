@@ -60,7 +60,7 @@ class CursorsCommandTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void the_cursors_of_a_hosted_group_are_listed_and_deleted_over_tls(@TempDir Path directory)
             throws IOException, InterruptedException {
         assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is needed to make certificates");

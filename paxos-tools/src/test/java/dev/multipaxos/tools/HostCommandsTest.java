@@ -201,7 +201,7 @@ class HostCommandsTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void an_operator_can_transfer_leadership_move_replicas_and_retire_a_host() {
         startHosts();
         IntStream.range(0, 6).forEach(i -> create("g" + i));

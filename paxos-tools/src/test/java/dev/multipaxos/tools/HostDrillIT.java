@@ -29,6 +29,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * backup, and from the surviving host. Every group of each new cluster is compared with the commands that were
  * acknowledged.
  */
+@Tag("extended")
 class HostDrillIT {
     private static final int GROUPS = 1_000;
     private static final int WRITERS = 64;

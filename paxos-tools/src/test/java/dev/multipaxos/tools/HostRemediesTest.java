@@ -352,6 +352,7 @@ class HostRemediesTest {
     // ---- the change feed
 
     @Test
+    @Tag("extended")
     void a_consumer_whose_changes_are_trimmed_gets_a_new_cursor() throws IOException {
         cluster.start(1, 2, 3);
         ChangeFeed<String> feed = cluster.rowsOn(1).changeFeed().withRetainedBytes(64 << 10);

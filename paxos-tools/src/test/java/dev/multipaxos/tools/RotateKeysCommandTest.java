@@ -66,7 +66,7 @@ class RotateKeysCommandTest {
 
     /** Also checks that a rotation fails if the key file is missing. */
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_rotation_finishes_on_an_idle_member_and_on_a_witness() throws IOException {
         List<String> addresses = Ports.freeAddresses(2);
         String at = addresses.get(0);

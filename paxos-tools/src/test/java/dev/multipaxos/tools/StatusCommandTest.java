@@ -47,6 +47,7 @@ class StatusCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void one_of_three_members_is_safe_to_stop_and_a_second_is_not() {
         CommandOutput result = ask("safe-to-stop");
         while (result.code() == 1) { // Retries until all members have caught up.

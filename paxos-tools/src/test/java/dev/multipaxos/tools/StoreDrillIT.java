@@ -15,6 +15,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>{@code bin/drill stores} runs this test with 4 GiB. See {@link DrillSize} for the properties that set the size.
  * {@code -Ddrill.kinds=ranges} runs only one kind.
  */
+@Tag("extended")
 class StoreDrillIT {
 
     @Test

@@ -32,6 +32,7 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -45,6 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
  * while the members are running. The test differs from the page only in the ports that it uses.
  */
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "the page uses POSIX commands and signals")
+@Tag("extended")
 class PageIT {
 
     private static final Path PAGE = Path.of("..", "..", "docs", "guide", "getting-started.md");

@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * existing volume.
  */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs the loopback addresses 127.0.1.x, and signals")
+@Tag("extended")
 class CounterMemberIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final int MEMBERS = 3;

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the entry point of the container image. */
-@Tag("slow")
+@Tag("extended")
 @EnabledOnOs(OS.LINUX)
 class MemberImageIT {
 

@@ -15,6 +15,7 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Timeout(900)
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "stops the members with SIGTERM")
+@Tag("extended")
 class StatefulSetIT {
     private static final long FIRST_SEED = Long.getLong("statefulset.seed", 1);
 

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Checks that old log entries are deleted from the disks even while a member is down. Also checks that the entries are
  * removed from memory after that member returns.
  */
+@Tag("extended")
 class CompactionIT {
     private static final int MIB = 1 << 20;
     private static final int SEGMENT_MIB = 4;

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Injects a fault into a real server process at a chosen system call. The fault either kills the process or makes its
  * disk I/O fail.
  */
+@Tag("extended")
 class DiskFaultsIT {
     private static final int KILLS = Integer.getInteger("disk.kills", 4);
     private static final int SYNC_MAX = 60; // the first few fsyncs occur at startup, the others under load

@@ -8,10 +8,12 @@ import dev.multipaxos.examples.kv.demo.Ledger;
 import dev.multipaxos.examples.kv.demo.Load;
 import dev.multipaxos.fixtures.SmallFileSystem;
 import java.io.IOException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Fills the real file systems of running servers, and then frees the space again. */
+@Tag("extended")
 class FullDiskIT {
     private static final int FILE_SYSTEM_MIB = 128;
     // The free space to leave. A server rejects writes if it has no room for four journal segments of 4 MiB.

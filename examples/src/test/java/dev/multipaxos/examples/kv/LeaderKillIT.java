@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.examples.kv.demo.Appends;
 import dev.multipaxos.examples.kv.demo.Ledger;
 import dev.multipaxos.examples.kv.demo.Load;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Tag("extended")
 class LeaderKillIT {
     private static final int KILLS = 20;
     private static final int OUTSTANDING = 2;

@@ -10,12 +10,14 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Replaces dead servers one after another, until none of the initial members is left. */
 @Timeout(300)
+@Tag("extended")
 class MembersIT {
     private static final int WRITES_BETWEEN = 100;
 

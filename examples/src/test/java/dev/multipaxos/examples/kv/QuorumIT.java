@@ -12,9 +12,11 @@ import dev.multipaxos.examples.kv.demo.Load;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Tag("extended")
 class QuorumIT {
     private static final Duration SHORT = Duration.ofSeconds(3);
 

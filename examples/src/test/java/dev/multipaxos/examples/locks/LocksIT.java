@@ -20,6 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the lock, the latch and the queue with three members and several clients in this process. */
 @Timeout(120)
 @SuppressWarnings({"deprecation", "FutureReturnValueIgnored"})
+@Tag("extended")
 class LocksIT {
 
     private static final Duration LONG = Duration.ofSeconds(60);

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Proposes generated values of generated types to a node. The build runs it with the oldest and newest Jackson. */
@@ -59,6 +60,7 @@ class GeneratedValuesTest {
     }
 
     @Test
+    @Tag("extended")
     void aCommandIsAppliedAsItWasProposedOrIsRefusedWithTheNameOfItsField() {
         List<String> faults = new ArrayList<>();
         for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {

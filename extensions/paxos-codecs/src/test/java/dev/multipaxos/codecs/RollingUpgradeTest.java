@@ -118,6 +118,7 @@ class RollingUpgradeTest {
     }
 
     @Test
+    @Tag("extended")
     void theSimulationFindsAFieldWithoutSince() {
         Release<Undeclared> second = new Release<>(
                 Json.codec(Undeclared.class), random -> new Undeclared(1, times(random)), (at, add) -> add.amount());
@@ -127,6 +128,7 @@ class RollingUpgradeTest {
     }
 
     @Test
+    @Tag("extended")
     void theSimulationFindsABehaviourThatChangesBeforeTheVersionRises() {
         upgradeTo(
                 new Release<>(FIRST.commands(), FIRST.generator(), (at, add) -> at >= 2 ? 1 : add.amount()),

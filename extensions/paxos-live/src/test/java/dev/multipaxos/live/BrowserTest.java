@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests the page in a real browser. */
-@Tag("slow")
+@Tag("extended")
 @Timeout(300)
 class BrowserTest {
     private static final String CARDS = "[...document.querySelectorAll('.member')].map(card =>"

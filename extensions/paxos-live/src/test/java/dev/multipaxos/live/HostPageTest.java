@@ -96,7 +96,7 @@ class HostPageTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_browser_shows_names_as_text_and_finds_a_group_and_its_replicas() throws IOException {
         Optional<Path> program = Browser.program();
         assumeTrue(program.isPresent(), "Chromium is not on the PATH and -Dchromium=FILE is not set");

@@ -68,6 +68,7 @@ class RangesPageTest {
     }
 
     @Test
+    @Tag("slow")
     void a_page_reports_the_ranges_of_a_server_and_later_reports_that_the_client_is_closed() throws IOException {
         String address = Ports.freeAddresses(1).get(0);
         PaxosHost.Builder host = PaxosHost.builder()

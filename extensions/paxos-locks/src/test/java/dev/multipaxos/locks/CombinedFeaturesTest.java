@@ -55,7 +55,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * CombinedFeaturesSimulationTest} covers crashes, and takes the same properties {@code combined.seeds} and {@code
  * combined.first}.
  */
-@Tag("slow")
+@Tag("extended")
 class CombinedFeaturesTest {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final String GROUP = "jobs";

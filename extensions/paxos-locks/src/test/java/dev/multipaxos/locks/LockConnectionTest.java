@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -67,6 +68,7 @@ class LockConnectionTest {
     }
 
     @Test
+    @Tag("slow")
     void lock_requests_pass_a_large_result_on_a_slow_link() throws Exception {
         try (var node = node(addresses.get(1), NettyOptions.defaults());
                 var proxy = new ThrottlingProxy(advertised, addresses.get(1));

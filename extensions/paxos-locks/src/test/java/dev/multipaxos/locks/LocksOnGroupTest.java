@@ -223,6 +223,7 @@ class LocksOnGroupTest {
     }
 
     @Test
+    @Tag("slow")
     void a_hosts_group_has_locks_that_wait_only_after_a_restore() throws Exception {
         PaxosHost host = host("old");
         var group = host.create(TYPE, "g").get();
@@ -371,6 +372,7 @@ class LocksOnGroupTest {
     }
 
     @Test
+    @Tag("slow")
     void a_member_that_has_lost_its_log_gets_the_locks_with_a_snapshot() throws Exception {
         Cluster cluster = keep(new Cluster(3));
         cluster.retention = Retention.defaults().withKeepBytes(0).withUnverifiedSnapshotLogBytes(0);
@@ -396,6 +398,7 @@ class LocksOnGroupTest {
     }
 
     @Test
+    @Tag("slow")
     void a_follower_takes_over_from_a_holder_that_has_stopped_renewing() throws Exception {
         Cluster cluster = keep(new Cluster(3)).startAll();
         var follower = cluster.node(cluster.follower(cluster.awaitLeader()));

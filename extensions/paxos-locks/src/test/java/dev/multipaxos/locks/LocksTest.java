@@ -313,6 +313,7 @@ class LocksTest {
     }
 
     @Test
+    @Tag("slow")
     void a_leader_is_interrupted_when_it_loses_its_lock_and_is_elected_again() throws Exception {
         var node = node();
         BlockingQueue<Long> terms = new LinkedBlockingQueue<>();

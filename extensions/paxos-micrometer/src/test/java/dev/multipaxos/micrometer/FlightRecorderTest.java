@@ -46,6 +46,7 @@ class FlightRecorderTest {
     }
 
     @Test
+    @Tag("slow")
     void a_node_runs_on_a_jvm_without_the_flight_recorder() {
         String output = Launcher.java(Plain.class)
                 .options("--limit-modules", MODULES)

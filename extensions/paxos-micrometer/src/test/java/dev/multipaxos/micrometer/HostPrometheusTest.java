@@ -114,7 +114,7 @@ class HostPrometheusTest {
 
     /** The queries return data, idle hosts raise no alert, and the expected alerts appear when hosts stop. */
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void the_dashboard_and_the_alerts_work_for_hosts(@TempDir Path directory) throws IOException {
         Path program = program("prometheus");
         LocalNetwork network = new LocalNetwork(1);

@@ -19,6 +19,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -133,6 +134,7 @@ class PaxosMetricsTest {
     }
 
     @Test
+    @Tag("slow")
     void nodes_can_share_a_registry_and_a_removed_member_loses_its_peer_gauges() {
         try (Cluster cluster = new Cluster(3).startAll()) {
             for (PaxosNode<Long, Long> node : cluster.nodes.values()) {

@@ -84,7 +84,7 @@ class PrometheusTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void every_query_returns_data_and_an_alert_fires_when_a_node_fails(@TempDir Path directory) throws IOException {
         Optional<Path> program = Prometheus.program();
         assumeTrue(

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -68,6 +69,7 @@ class ChronyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_chrony_in_local_mode_is_not_synchronised() {
         // This is the output of chrony 4.3 with "local stratum 8" and no source.
         String local = "7F7F0101,,8,1798272568.906325645,0.000000000,0.000000000,0.000000000,0.000,0.000,0.000,"

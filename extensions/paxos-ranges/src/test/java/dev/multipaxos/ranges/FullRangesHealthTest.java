@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(180)
-@Tag("slow")
+@Tag("extended")
 class FullRangesHealthTest {
 
     @Test

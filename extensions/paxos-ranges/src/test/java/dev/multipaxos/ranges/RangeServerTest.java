@@ -99,7 +99,7 @@ class RangeServerTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void transactions_continue_while_hosts_restart_and_one_is_replaced() {
         try (Servers servers = new Servers(directory);
                 Transfers transfers = new Transfers(servers)) {
@@ -127,7 +127,7 @@ class RangeServerTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_large_range_splits_automatically_and_keeps_all_data_across_a_restart() {
         try (Servers servers =
                 new Servers(directory, host -> RangeServer.on(host).splitBytes(1 << 20))) {
@@ -158,7 +158,7 @@ class RangeServerTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void busy_ranges_split_and_idle_ranges_merge_except_at_a_manual_split_point() {
         try (Servers servers = new Servers(
                 directory,

@@ -164,6 +164,7 @@ class RangesBackupTest {
     }
 
     @Test
+    @Tag("slow")
     void an_encrypted_backup_is_restored_only_with_its_key_and_both_report_progress(@TempDir Path directory) {
         Path file = directory.resolve("backup");
         OneKey keys = new OneKey("2026", 1, true);
@@ -196,6 +197,7 @@ class RangesBackupTest {
     }
 
     @Test
+    @Tag("slow")
     void an_interrupted_restore_can_be_repeated_only_with_the_same_backup(@TempDir Path directory) throws IOException {
         Path file = directory.resolve("backup");
         Path empty = directory.resolve("empty");

@@ -187,6 +187,7 @@ class RangesTest {
     }
 
     @Test
+    @Tag("slow")
     void a_view_can_scan_more_keys_than_a_transaction() {
         Table<Long, Long> table = ranges.table("many", Codec.int64(), Codec.int64());
         ranges.transact(tx -> {
@@ -270,6 +271,7 @@ class RangesTest {
     }
 
     @Test
+    @Tag("slow")
     void a_client_whose_clock_is_an_hour_ahead_is_refused() {
         IntervalClock ahead = () -> {
             Instant wrong = Instant.now().plus(Duration.ofHours(1));

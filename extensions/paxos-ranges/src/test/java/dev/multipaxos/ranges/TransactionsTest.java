@@ -63,6 +63,7 @@ class TransactionsTest {
     }
 
     @Test
+    @Tag("slow")
     void concurrent_transfers_that_require_a_balance_never_overdraw_an_account() {
         Table<String, Long> table = servers.numbers("overdraft");
         ranges.split(table, "m");

@@ -170,6 +170,7 @@ class GrownRangesTest {
     }
 
     @Test
+    @Tag("extended")
     void full_ranges_get_room_in_each_of_three_ways_and_are_restored_from_a_backup() throws IOException {
         heapBytes = 64 << 20;
         grow();
@@ -219,6 +220,7 @@ class GrownRangesTest {
     }
 
     @Test
+    @Tag("extended")
     void full_ranges_get_room_on_added_servers() throws IOException {
         heapBytes = 2 << 20;
         grow();
@@ -242,6 +244,7 @@ class GrownRangesTest {
     }
 
     @Test
+    @Tag("extended")
     void clocks_are_corrected_and_a_server_stops_using_its_store_by_being_replaced() throws Exception {
         AtomicReference<IntervalClock> source = new AtomicReference<>(EXACT);
         clock = () -> requireNonNull(source.get()).now();

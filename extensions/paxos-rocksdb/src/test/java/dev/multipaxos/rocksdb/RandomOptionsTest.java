@@ -57,6 +57,7 @@ class RandomOptionsTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("extended")
     void options_are_refused_by_name_or_keep_the_replicas_equal_to_a_model(int seed) throws Exception {
         random = new SplittableRandom(seed);
         List<Order> orders = List.of(Order.values());

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
  * the data. The fault usually hits machine 1, because it is the only initial member. All subclasses share the clusters.
  */
 @Timeout(600)
-@Tag("slow")
+@Tag("extended")
 @ResourceLock("grown clusters")
 abstract class RemedyTestBase {
     private static final Map<Kind, GrownCluster> CLUSTERS = new EnumMap<>(Kind.class);

@@ -30,6 +30,7 @@ import java.util.function.BooleanSupplier;
 import java.util.regex.MatchResult;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.ColumnFamilyOptions;
@@ -40,6 +41,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteOptions;
 
 /** Operates a cluster of real processes under load. {@code -Ddrill.mib=2048} sets the size of the state. */
+@Tag("extended")
 class RocksDrillIT {
     private static final int MIB = Integer.getInteger("drill.mib", 64);
     private static final long BYTES = (long) MIB << 20;

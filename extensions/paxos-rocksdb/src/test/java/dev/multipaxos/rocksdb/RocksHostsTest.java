@@ -80,6 +80,7 @@ class RocksHostsTest {
 
     /** {@code -Drocksdb.groups=2000} runs this test with thousands of groups. */
     @Test
+    @Tag("slow")
     void idle_groups_are_flushed_and_all_stores_are_closed_with_their_host() {
         List<String> names = IntStream.range(0, Integer.getInteger("rocksdb.groups", 10))
                 .mapToObj(i -> "g" + i)
@@ -151,6 +152,7 @@ class RocksHostsTest {
 
     /** Also checks that a host whose stores belong to another data directory fails to start, and deletes no store. */
     @Test
+    @Tag("slow")
     void a_host_deletes_stores_that_belong_to_no_group() throws IOException {
         try (PaxosHost host = start(1, 1)) {
             host.create(type(1), "g").join().propose("increment").join();

@@ -108,6 +108,7 @@ class RocksRangesTest {
     }
 
     @Test
+    @Tag("extended")
     void a_cluster_switches_to_rocksdb_host_by_host_and_then_recovers_from_restarts_and_lost_stores() {
         List<Integer> ids = List.of(1, 2, 3);
         ids.forEach(id -> start(id, null));

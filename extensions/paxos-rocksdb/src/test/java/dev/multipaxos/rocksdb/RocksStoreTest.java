@@ -28,6 +28,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -194,6 +195,7 @@ class RocksStoreTest {
 
     /** JNI encodes a NUL and a surrogate pair in a string differently from UTF-8, and passes a char as one byte. */
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(ints = {0, 1, 2, 3, 4})
     void a_delimiter_that_is_not_utf8_survives_a_rollback(int choice) throws IOException {
         RocksDB.loadLibrary();

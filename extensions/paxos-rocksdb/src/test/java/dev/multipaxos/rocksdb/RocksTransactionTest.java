@@ -41,6 +41,7 @@ class RocksTransactionTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(booleans = {false, true})
     void random_commands_that_write_during_scans_behave_like_a_sorted_map(boolean isReversedOrder) throws IOException {
         SplittableRandom random = new SplittableRandom(1);

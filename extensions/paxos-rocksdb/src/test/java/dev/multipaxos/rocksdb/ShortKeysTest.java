@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -33,6 +34,7 @@ class ShortKeysTest {
     Path directory;
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(strings = {"hash skip list", "hash linked list", "hash index", "prefix filters"})
     void keys_of_all_lengths_are_found_before_and_after_a_flush(String lookup) throws IOException {
         try (Table table = new Table(store(lookup))) {

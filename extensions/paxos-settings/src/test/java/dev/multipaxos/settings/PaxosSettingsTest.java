@@ -59,7 +59,7 @@ class PaxosSettingsTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void aClusterStartsWithMachineCertificates(@TempDir Path directory) throws IOException, InterruptedException {
         assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is not installed");
         CertificateAuthority authority = new CertificateAuthority(directory);

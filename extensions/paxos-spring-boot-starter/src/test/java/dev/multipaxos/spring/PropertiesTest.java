@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -112,6 +113,7 @@ class PropertiesTest {
     }
 
     @Test
+    @Tag("slow")
     void contextsWithPortZeroRunSideBySideAndLeaveNoFiles() {
         List<Path> directories = new ArrayList<>();
         var application = named().withBean(Counter.class);
@@ -131,6 +133,7 @@ class PropertiesTest {
     }
 
     @Test
+    @Tag("slow")
     void aNamedClusterWithPortZeroResumesFromItsDirectory(@TempDir Path directory) {
         var application = named().withBean(Counter.class).withPropertyValues("multipaxos.directory=" + directory);
         application.run(context -> node(context).propose(1L).join());
@@ -138,6 +141,7 @@ class PropertiesTest {
     }
 
     @Test
+    @Tag("extended")
     void aKeyStoreIsReadFromAJar(@TempDir Path directory) throws Exception {
         assumeThat(CertificateAuthority.isAvailable()).isTrue();
         new CertificateAuthority(directory).issue("member", "member");

@@ -25,6 +25,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -62,6 +63,7 @@ class StarterTest {
     }
 
     @Test
+    @Tag("slow")
     void aWaitingNodeIsLiveAndBecomesReadyWithItsId(@TempDir Path directory) {
         List<String> addresses = Ports.freeAddresses(2);
         machine(directory, addresses, 0).withBean(Counter.class).run(context -> {
@@ -118,6 +120,7 @@ class StarterTest {
     }
 
     @Test
+    @Tag("slow")
     void theSqlModuleGivesADataSource(@TempDir Path directory) {
         machine(directory, Ports.freeAddresses(1), 0).run(context -> {
             assertThat(context).hasSingleBean(PaxosMetrics.class);

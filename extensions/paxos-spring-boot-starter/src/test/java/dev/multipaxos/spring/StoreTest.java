@@ -11,6 +11,7 @@ import dev.multipaxos.rocksdb.RocksStore;
 import dev.multipaxos.rocksdb.RocksTransaction;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.context.annotation.Bean;
@@ -113,6 +114,7 @@ class StoreTest {
     }
 
     @Test
+    @Tag("slow")
     void aTemporaryMemberIgnoresTheSettingsOfTheProductionDirectories(@TempDir Path directory) {
         oneMember()
                 .withPropertyValues(

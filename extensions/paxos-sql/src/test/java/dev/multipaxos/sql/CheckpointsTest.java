@@ -129,6 +129,7 @@ class CheckpointsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_checkpoint_does_not_disturb_the_transaction_that_holds_the_write_lock(@TempDir Path directory)
             throws Exception {
         try (LocalMember member = LocalMember.upgraded(directory, log)) {
@@ -149,7 +150,7 @@ class CheckpointsTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void an_open_reader_delays_wal_truncation_but_not_transactions(@TempDir Path directory) throws Exception {
         try (LocalMember member = LocalMember.upgraded(directory, log)) {
             member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");

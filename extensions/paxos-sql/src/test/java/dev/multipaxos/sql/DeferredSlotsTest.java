@@ -27,6 +27,7 @@ import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -131,6 +132,7 @@ class DeferredSlotsTest {
 
     /** The test rotates the encryption key in order to make the node trim its journal. */
     @Test
+    @Tag("slow")
     void a_member_restarts_after_the_journal_was_trimmed_past_a_deferred_slot() throws Exception {
         AtomicReference<String> key = new AtomicReference<>("a");
         SqlDatabase database = startWithKey(key);

@@ -75,7 +75,7 @@ class DifferentialTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    @Tag("slow")
+    @Tag("extended")
     void one_caller_sees_the_outcomes_and_tables_of_plain_sqlite(long seed, @TempDir Path directory)
             throws SQLException {
         SplittableRandom random = new SplittableRandom(seed);
@@ -112,7 +112,7 @@ class DifferentialTest {
     /** Every third seed uses TCP, and adds two remote callers. */
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    @Tag("slow")
+    @Tag("extended")
     void concurrent_callers_are_strictly_serializable_while_members_fail(long seed, @TempDir Path directory)
             throws IOException, SQLException {
         SplittableRandom random = new SplittableRandom(seed);

@@ -15,6 +15,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -206,6 +207,7 @@ class FormatUpgradeTest {
     }
 
     @Test
+    @Tag("slow")
     void a_table_with_the_most_columns_that_sqlite_allows_is_converted() throws IOException {
         migrate(IntStream.range(1, 2_000)
                 .mapToObj(i -> "c" + i)

@@ -118,6 +118,7 @@ class GrownSqlClusterTest {
     }
 
     @Test
+    @Tag("extended")
     void a_database_is_rebuilt_by_the_first_member_and_restored_from_its_backup() throws IOException {
         grow();
         member(1).close();
@@ -155,6 +156,7 @@ class GrownSqlClusterTest {
     }
 
     @Test
+    @Tag("extended")
     void a_timeout_is_raised_permissions_are_corrected_and_requests_are_cut_to_fit_the_heap() throws Exception {
         grow();
         String slow = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 500000)"

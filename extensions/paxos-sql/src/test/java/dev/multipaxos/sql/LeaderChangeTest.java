@@ -34,6 +34,7 @@ class LeaderChangeTest {
     }
 
     @Test
+    @Tag("slow")
     void a_transaction_continues_on_the_next_leader_if_its_results_still_hold() {
         try (Trio trio = Trio.withStableLeader(directory)) {
             int leader = leader(trio);
@@ -71,7 +72,7 @@ class LeaderChangeTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_transaction_of_100_mib_reaches_every_member() {
         // On a busy machine, a member can need more than the default deadline to apply the transaction.
         Timing patient = Trio.STABLE.withCallDeadline(Duration.ofMinutes(2));

@@ -84,6 +84,7 @@ class LimitsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_write_whose_returned_rows_are_too_large_cannot_be_committed() {
         String large = "UPDATE t SET v = 2 RETURNING zeroblob(" + SqlLimits.VALUE_BYTES * 3L / 4 + ")";
         assertThatThrownBy(() -> member.transact(sql -> {

@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -175,6 +176,7 @@ class ReadersTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @MethodSource("changes")
     void a_connection_whose_settings_changed_is_not_lent_again(Change change) throws SQLException {
         Connection changed;

@@ -262,6 +262,7 @@ class ReadingSessionsTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @CsvSource({
         "transactionMode=immediate, SELECT * FROM item",
         "'', SELECT * FROM SQLITE_MASTER",

@@ -37,6 +37,7 @@ class SchemasTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(
             strings = {
                 "DROP TABLE 'paxos_entry'",

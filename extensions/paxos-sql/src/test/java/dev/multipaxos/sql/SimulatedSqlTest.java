@@ -33,6 +33,7 @@ class SimulatedSqlTest {
     }
 
     @ClusterTest(seeds = 2, events = 4_000)
+    @Tag("extended")
     void members_agree_across_the_upgrade_despite_power_loss_and_wiped_disks(ClusterSimulation cluster)
             throws SQLException {
         cluster.faults(

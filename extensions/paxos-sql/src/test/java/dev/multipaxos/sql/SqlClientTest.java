@@ -119,6 +119,7 @@ class SqlClientTest {
     }
 
     @Test
+    @Tag("slow")
     void a_transaction_may_exceed_the_command_size_limit() {
         client.execute(new SqlBatch().update("UPDATE account SET owner = printf('%.*c', 2000000, 'x')"));
         database.transact(sql -> sql.update("UPDATE account SET owner = owner || 'y'"));

@@ -219,6 +219,7 @@ class SqlDriverTest {
     }
 
     @Test
+    @Tag("slow")
     void the_url_can_list_the_names_in_the_certificates_of_the_members() throws Exception {
         createCertificates();
         openssl("req -x509 -CA ca.pem -CAkey ca.key -key node-1.key -subj /CN=db -out db.pem"

@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -211,6 +212,7 @@ class SqliteSemanticsTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @MethodSource("scripts")
     void everyMemberEndsLikePlainSqlite(String script) throws SQLException {
         try (Session session = trio.member(2).sessions().open()) {

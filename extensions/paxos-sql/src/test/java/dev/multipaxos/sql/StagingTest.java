@@ -416,6 +416,7 @@ class StagingTest {
 
     /** The model keeps the chunks in a map, as earlier versions keep them in a table. */
     @Test
+    @Tag("slow")
     void random_chunks_and_batches_have_the_outcome_that_the_chunks_alone_decide() throws IOException {
         SplittableRandom random = new SplittableRandom(1);
         Map<List<Integer>, String> chunks = new HashMap<>();

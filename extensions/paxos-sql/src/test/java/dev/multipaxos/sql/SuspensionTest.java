@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -122,6 +123,7 @@ class SuspensionTest {
 
     /** The first commit returns only after the second transaction has been suspended. */
     @ParameterizedTest
+    @Tag("slow")
     @MethodSource("transactions")
     void a_transaction_that_began_behind_another_one_commits_after_a_pause(String statements) throws Exception {
         try (Session first = transaction();
@@ -153,6 +155,7 @@ class SuspensionTest {
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2})
+    @Tag("slow")
     void random_transactions_beside_other_writers_never_conflict(long seed) throws Exception {
         SplittableRandom seeds = new SplittableRandom(seed);
         AtomicBoolean done = new AtomicBoolean();

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class GroupLocksTest {
@@ -84,6 +85,7 @@ class GroupLocksTest {
     }
 
     @Test
+    @Tag("slow")
     void a_full_table_refuses_new_claims_and_keeps_the_others() {
         locks = new GroupLocks(false);
         int held = 0;

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -47,6 +48,7 @@ class GroupMetadataTest {
     }
 
     @Test
+    @Tag("slow")
     void the_largest_state_fits_into_the_header_of_a_snapshot() {
         IntStream.range(0, 100).forEach(i -> execute(MetadataUpdate.Kind.OPEN_CURSOR, "x".repeat(126) + i, 0, 1 << 20));
         IntStream.range(0, 40_000).forEach(i -> metadata.skipped((1L << 50) + i, 1 << 20));

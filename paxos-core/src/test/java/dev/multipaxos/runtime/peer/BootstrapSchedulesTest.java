@@ -115,6 +115,7 @@ class BootstrapSchedulesTest {
     }
 
     @Test
+    @Tag("extended")
     @Tag("long")
     void two_storages_of_one_node_never_vote_in_one_cluster_however_often_member_lists_change() {
         for (long seed = 0; seed < SCHEDULES; seed++) {

@@ -40,6 +40,7 @@ class BackgroundDeleterTest {
 
     @Tag("long")
     @Test
+    @Tag("slow")
     void a_large_file_is_truncated_by_at_most_a_few_megabytes_per_step() {
         disk.put("old", new byte[20 * BackgroundDeleter.STEP_BYTES]);
         backgroundDeleter.remove(List.of("old"));

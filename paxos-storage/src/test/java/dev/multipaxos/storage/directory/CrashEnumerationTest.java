@@ -50,6 +50,8 @@ import org.junit.jupiter.api.Test;
  * space for use on a full disk. {@code -Dstorage.enumeration=full} tries more states.
  */
 @Tag("long")
+@Tag("slow")
+@Tag("search")
 class CrashEnumerationTest {
     private static final boolean FULL = "full".equals(System.getProperty("storage.enumeration"));
 

@@ -66,6 +66,7 @@ class RecoveryTest {
      */
     @Tag("long")
     @Test
+    @Tag("slow")
     void a_segment_truncated_at_any_length_is_corruption() throws Exception {
         int end = lastBatch()[1];
         for (int size = 0; size < Fixture.SEGMENT_BYTES; size += size < SegmentHeader.BYTES || size > end ? 64 : 1) {
@@ -103,6 +104,7 @@ class RecoveryTest {
 
     @Tag("long")
     @Test
+    @Tag("slow")
     void a_torn_tail_of_garbage_is_discarded_at_any_offset() throws Exception {
         int[] last = lastBatch();
         for (int at = last[0]; at < last[1]; at++) {

@@ -47,6 +47,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>{@code -Dstorage.enumeration=full} tries every byte of all directories.
  */
 @Tag("long")
+@Tag("slow")
+@Tag("search")
 class RotMatrixTest {
     private static final boolean FULL = "full".equals(System.getProperty("storage.enumeration"));
     private static final int SECTOR_BYTES = 512;

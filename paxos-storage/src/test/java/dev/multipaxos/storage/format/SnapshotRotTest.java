@@ -24,6 +24,8 @@ import org.junit.jupiter.api.Test;
  * Checks that reading a corrupted snapshot file either returns the original content or fails with {@code DAMAGED}. A
  * read must never return other bytes.
  */
+@Tag("slow")
+@Tag("search")
 class SnapshotRotTest {
     private static final int BYTES = 2 * SnapshotLayout.CHUNK_BYTES + 1234;
     private static final byte[] CONTENT = content(1, BYTES);

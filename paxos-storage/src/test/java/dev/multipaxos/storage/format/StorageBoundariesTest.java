@@ -22,6 +22,7 @@ class StorageBoundariesTest {
 
     @Tag("long")
     @Test
+    @Tag("extended")
     void a_record_whose_size_is_near_a_boundary_is_recovered_and_can_be_trimmed() throws Exception {
         for (int border : new int[] {4_096, 8_192, FileStorage.SEGMENT_BYTES_MIN, 256 << 10}) {
             for (int bytes = border - HEADS_BYTES_MAX; bytes <= border + 1; bytes++) {

@@ -170,7 +170,7 @@ class FileSnapshotsTest {
 
     @Tag("long")
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_snapshot_is_fsynced_in_portions_so_that_it_never_stalls_the_journal() throws Exception {
         int before = disk.forces;
         byte[] part = content(1, 1024 * 1024);

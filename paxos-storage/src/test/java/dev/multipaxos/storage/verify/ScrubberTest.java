@@ -300,6 +300,7 @@ class ScrubberTest {
 
     @Tag("long")
     @Test
+    @Tag("slow")
     void the_scrubber_thread_finds_corruption_on_a_real_disk_while_records_are_appended(@TempDir Path directory)
             throws Exception {
         CountDownLatch found = new CountDownLatch(1);

@@ -80,6 +80,7 @@ class ClientRetryTest {
 
     /** Also checks that a success resets the delay. */
     @ParameterizedTest
+    @Tag("extended")
     @EnumSource
     void a_command_is_retried_at_a_steady_rate_while_there_is_no_leader(Kind kind) {
         try (SteppedClient client = new SteppedClient(kind)) {
@@ -299,7 +300,7 @@ class ClientRetryTest {
 
     @ParameterizedTest
     @EnumSource
-    @Tag("slow")
+    @Tag("extended")
     void a_command_whose_responses_are_lost_is_resent_at_most_16_retry_intervals_apart(Kind kind) {
         try (SteppedClient client = new SteppedClient(kind)) {
             client.execute("opens the session");

@@ -75,7 +75,7 @@ class ClientWatchTest {
 
     @ParameterizedTest
     @EnumSource
-    @Tag("slow")
+    @Tag("extended")
     void a_watch_continues_after_all_members_were_down_for_an_hour(Kind kind) {
         try (SteppedClient client = new SteppedClient(kind);
                 Watch watch = watchFirstResult(client)) {

@@ -91,7 +91,7 @@ class MachineCertificatesTest extends LeakChecked {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_member_migrates_to_a_machine_certificate_by_reloading() throws IOException {
         try (FakeNode one = started(1, "multipaxos://orders/node/1", MEMBERS, "multipaxos://orders");
                 FakeNode two = started(2, "multipaxos://orders/node/2", MEMBERS, "multipaxos://orders")) {

@@ -195,6 +195,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void a_command_is_retried_after_a_lost_response_and_executed_once() throws Exception {
         try (PaxosClient<String, String> client = builder(1, 2, 3).start()) {
             client.propose("a").get();
@@ -367,6 +368,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void when_all_disks_are_full_calls_fail_with_disk_full_until_a_member_has_space_again() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             client.propose("before").get();
@@ -598,7 +600,7 @@ class PaxosClientTest extends LeakChecked {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void blocking_on_a_call_on_the_io_thread_fails_immediately_and_suggests_an_alternative() throws Exception {
         try (PaxosClient<String, String> client = builder(1).start()) {
             List<Callable<String>> waits = List.of(

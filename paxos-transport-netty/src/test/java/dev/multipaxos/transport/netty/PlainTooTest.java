@@ -53,7 +53,7 @@ class PlainTooTest extends LeakChecked {
 
     @ParameterizedTest
     @CsvSource({"plain, both", "both, both", "both, tls"})
-    @Tag("slow")
+    @Tag("extended")
     void nodes_in_adjacent_stages_of_the_tls_migration_exchange_frames(String before, String after) throws IOException {
         try (FakeNode one = started(1, before);
                 FakeNode two = started(2, after)) {

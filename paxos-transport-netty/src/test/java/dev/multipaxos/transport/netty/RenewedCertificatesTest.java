@@ -114,6 +114,7 @@ class RenewedCertificatesTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void an_unusable_renewal_is_logged_and_the_previous_certificate_stays_in_use() throws IOException {
         Signed former = authority.sign(ONE);
         try (FakeNode one = started(1, former)) {

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.assertj.core.api.SoftAssertions;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -79,6 +80,7 @@ class SaturatedClientLinkTest {
 
     /** The burst leaves a large window behind, so the first commands of the overload expire on the link. */
     @Test
+    @Tag("extended")
     void the_link_stays_useful_when_shorter_deadlines_follow_a_burst() {
         SoftAssertions.assertSoftly(softly -> {
             for (int roundTripMillis : List.of(2, 150)) {

@@ -306,7 +306,7 @@ class AutomaticBootstrapTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_host_with_an_empty_directory_takes_over_the_groups_of_its_predecessor(@TempDir Path directory) {
         List<String> addresses = Ports.freeAddresses(3);
         PaxosHost first = startHost(addresses, 0, directory);

@@ -185,6 +185,7 @@ class BackupLeaseTest {
     }
 
     @Test
+    @Tag("slow")
     void a_consistent_backup_copies_a_busy_group_once_and_then_its_log() throws IOException {
         AtomicLong count = new AtomicLong();
         Path file = directory.resolve("full.paxos");
@@ -209,7 +210,7 @@ class BackupLeaseTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_backup_whose_log_keeps_exceeding_the_limit_fails_and_names_the_remedy() throws IOException {
         try (PaxosHost host = host("old")) {
             PaxosGroup<Tally, Bytes, Long> group = host.create(type, "a").join();
@@ -255,6 +256,7 @@ class BackupLeaseTest {
     }
 
     @Test
+    @Tag("extended")
     void a_backup_of_a_store_leaves_no_second_copy_on_a_host() throws IOException {
         try (PaxosHost host = host("old")) {
             host.create(STORED, "a").thenCompose(group -> group.propose(1L)).join();
@@ -277,6 +279,7 @@ class BackupLeaseTest {
     }
 
     @Test
+    @Tag("slow")
     void a_continuous_backup_has_the_log_that_was_written_during_its_first_full_backup() throws Exception {
         Path backups = directory.resolve("backups");
         List<String> events = new CopyOnWriteArrayList<>();

@@ -130,6 +130,7 @@ class BackupTest {
     }
 
     @Test
+    @Tag("slow")
     void a_restored_cursor_fails_until_it_is_deleted() throws Exception {
         Path file = root.resolve("backup");
         ChangeFeed.Cursor cursor;
@@ -302,6 +303,7 @@ class BackupTest {
     }
 
     @Test
+    @Tag("slow")
     void a_new_cluster_is_restored_from_one_survivor_and_old_members_cannot_connect() throws Exception {
         Membership old = members(3);
         int alpha = Limits.defaults().alpha();
@@ -506,6 +508,7 @@ class BackupTest {
     }
 
     @Test
+    @Tag("slow")
     void a_corrupt_backup_or_an_invalid_restore_is_rejected_and_the_error_explains_why() throws Exception {
         Path file = root.resolve("backup");
         try (Service<Long, Long> service = service();

@@ -29,6 +29,7 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -192,6 +193,7 @@ class BootstrapCorrectionTest {
      * forget that id, a second node 1 with a different disk could vote too.
      */
     @Test
+    @Tag("slow")
     void a_member_that_reverts_to_a_member_list_remembers_the_storage_ids_recorded_under_that_list() {
         for (int count : new int[] {3, 5}) {
             Membership list = members(count, 7_000);

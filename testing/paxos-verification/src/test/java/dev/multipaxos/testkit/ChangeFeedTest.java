@@ -165,7 +165,7 @@ class ChangeFeedTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_cursor_retains_the_log_up_to_its_limit_and_a_new_member_can_read_that_log() {
         try (Cluster cluster = new Cluster(3).onFiles(directory)) {
             cluster.retention = SHORT;

@@ -16,6 +16,7 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs a complete node on fake clocks, and checks the log time after a clock was wrong or paused. */
@@ -134,6 +135,7 @@ class ClocksTest {
     }
 
     @Test
+    @Tag("slow")
     void log_time_catches_up_within_minutes_after_an_idle_node_was_suspended_for_hours() {
         long before = logTime();
         wall += DAY / 3;

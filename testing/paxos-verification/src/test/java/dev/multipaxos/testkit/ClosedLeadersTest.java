@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.Timeout;
@@ -105,6 +106,7 @@ class ClosedLeadersTest {
     }
 
     @Test
+    @Tag("slow")
     void a_rolling_restart_under_load_fails_no_request(TestReporter reporter) throws InterruptedException {
         try (Cluster cluster = cluster()) {
             cluster.timing = cluster.timing.withElectionTimeout(ELECTION);

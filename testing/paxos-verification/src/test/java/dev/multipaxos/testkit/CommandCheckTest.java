@@ -18,6 +18,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -55,6 +56,7 @@ class CommandCheckTest {
     }
 
     @Test
+    @Tag("slow")
     void a_codec_that_blocks_on_a_client_command_stalls_neither_the_protocol_nor_local_requests() throws IOException {
         CountDownLatch released = new CountDownLatch(1);
         Codec<String> waits = decoding(Codec.utf8(), text -> {
@@ -114,6 +116,7 @@ class CommandCheckTest {
     }
 
     @Test
+    @Tag("slow")
     void a_command_that_the_leader_cannot_decode_is_rejected_for_any_sender_and_stops_no_member() throws IOException {
         AtomicInteger upgraded = new AtomicInteger();
         try (Service<String, String> service = Service.steady(

@@ -28,6 +28,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -174,6 +175,7 @@ class CommandVersionTest {
     }
 
     @Test
+    @Tag("slow")
     void a_new_group_accepts_the_version_that_all_hosts_run(@TempDir Path directory) {
         GroupType<Echo, Long, Long> type = GroupType.of("echo", name -> new Echo(), COMMANDS, Codec.int64());
         try (Hosts hosts = new Hosts(directory);

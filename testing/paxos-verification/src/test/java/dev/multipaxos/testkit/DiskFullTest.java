@@ -203,6 +203,7 @@ class DiskFullTest {
     }
 
     @Test
+    @Tag("slow")
     void listeners_are_notified_once_of_each_disk_space_level() {
         List<DiskSpace> reported = new CopyOnWriteArrayList<>();
         try (Cluster cluster = new Cluster(1)) {

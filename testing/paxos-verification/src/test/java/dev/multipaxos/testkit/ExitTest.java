@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Timeout(120)
 @SuppressWarnings("FutureReturnValueIgnored") // The test checks only the effects of the callbacks.
-@Tag("slow")
+@Tag("extended")
 class ExitTest {
 
     /** The callback that calls {@code System.exit}. */

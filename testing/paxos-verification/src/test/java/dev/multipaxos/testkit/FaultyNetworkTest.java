@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
  * restart. A seed selects the faults, but their timing is not deterministic.
  */
 @Timeout(3_000)
-@Tag("slow")
+@Tag("extended")
 class FaultyNetworkTest {
 
     private static final int SEEDS = Integer.getInteger("network.seeds", 2);

@@ -282,6 +282,7 @@ class FinishKeyRotationTest {
     }
 
     @Test
+    @Tag("slow")
     void an_idle_host_encrypts_the_log_and_the_small_and_large_snapshots_of_its_groups() throws Exception {
         String large = SECRET.repeat(10_000);
         PaxosHost host = host(plain(1));

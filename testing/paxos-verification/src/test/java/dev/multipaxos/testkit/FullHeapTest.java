@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that a process whose heap stays full notifies the listener of its node or host. */
-@Tag("slow")
+@Tag("extended")
 class FullHeapTest {
     private static final int NOTIFIED = 42;
 

@@ -25,6 +25,7 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -121,6 +122,7 @@ class GroupHandleTest {
     }
 
     @Test
+    @Tag("slow")
     void each_kind_of_read_is_as_fresh_as_it_promises() {
         for (Consistency each : List.of(Consistency.LINEARIZABLE, Consistency.LEASE, Consistency.QUORUM)) {
             long written = members.member(leader).propose("add").join();
@@ -150,6 +152,7 @@ class GroupHandleTest {
     }
 
     @Test
+    @Tag("slow")
     void a_read_with_a_bookmark_ahead_of_the_log_fails_with_an_error_that_names_the_slot() {
         Bookmark ahead = new Bookmark();
         group.propose("add", ahead).join();
@@ -196,6 +199,7 @@ class GroupHandleTest {
 
     /** Commands that are still pending complete when the majority returns. */
     @Test
+    @Tag("slow")
     void calls_time_out_or_are_rejected_without_a_majority() {
         Bookmark seen = new Bookmark();
         group.propose("add", seen).join();

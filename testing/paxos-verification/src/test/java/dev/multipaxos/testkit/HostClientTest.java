@@ -105,7 +105,7 @@ class HostClientTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void commands_are_executed_once_while_hosts_stop_join_and_retire() {
         hosts.start(1, 2, 3);
         Hosts.all(12, i -> hosts.get(1).create(COUNTER, "g" + i));
@@ -132,6 +132,7 @@ class HostClientTest {
     }
 
     @Test
+    @Tag("slow")
     void a_client_follows_a_group_to_another_host_and_back_without_reconnecting() {
         Set<List<Object>> connections = ConcurrentHashMap.newKeySet();
         hosts.settings = host -> host.transport(recordingTransport(connections));
@@ -165,6 +166,7 @@ class HostClientTest {
     }
 
     @Test
+    @Tag("slow")
     void requests_to_unknown_stopped_and_removed_groups_fail_and_report_why_while_other_groups_work() {
         hosts.start(1, 2, 3);
         hosts.createCounters(2);
@@ -374,6 +376,7 @@ class HostClientTest {
     }
 
     @Test
+    @Tag("slow")
     void the_authorizer_identifies_clients_by_their_certificates() throws IOException, InterruptedException {
         assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is needed to make certificates");
         certify("ca", "");
@@ -399,6 +402,7 @@ class HostClientTest {
     }
 
     @Test
+    @Tag("slow")
     void a_host_and_its_client_use_spiffe_ids() throws IOException, InterruptedException {
         assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is needed to make certificates");
         CertificateAuthority authority = new CertificateAuthority(directory);

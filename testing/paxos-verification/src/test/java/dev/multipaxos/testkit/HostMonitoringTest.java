@@ -96,6 +96,7 @@ class HostMonitoringTest {
 
     /** The listener is still notified of each stopped group. */
     @Test
+    @Tag("slow")
     void a_bug_that_stops_all_groups_is_logged_in_only_two_lines(@TempDir Path directory) {
         AtomicInteger stopped = new AtomicInteger();
         try (Hosts hosts = new Hosts(directory)) {

@@ -109,6 +109,7 @@ class HostRestoreTest {
     }
 
     @Test
+    @Tag("slow")
     void a_host_does_not_start_from_a_restore_that_failed_at_any_step() throws IOException {
         for (int steps = 0; ; steps++) {
             try (NewHosts fresh = new NewHosts(directory.resolve("after-" + steps), 1);

@@ -101,6 +101,7 @@ class HostedWatchesAndBookmarksTest {
     }
 
     @Test
+    @Tag("slow")
     void a_watch_and_a_bookmark_follow_a_group_through_moves_and_a_restart_of_its_host() {
         hosts.get(1).create(COUNTER, "alice", 1).join();
         Watch watch = alice.watch(0L, watched::add);
@@ -192,6 +193,7 @@ class HostedWatchesAndBookmarksTest {
     }
 
     @Test
+    @Tag("slow")
     void a_bookmark_of_a_recreated_group_never_reads_a_replica_of_the_removed_group() {
         hosts.get(1).create(COUNTER, "alice").join();
         Bookmark old = new Bookmark();

@@ -273,6 +273,7 @@ class IdentityTest {
      * the real member 3, and rejects that member because the clone's own node 3 has newer data.
      */
     @Test
+    @Tag("slow")
     void a_member_rejected_by_a_copy_of_the_cluster_can_restart_after_forgetting_the_refusal() {
         try (Cluster cluster = new Cluster(3)) {
             PaxosNode<Long, Long> one = cluster.start(1, directory("one"));

@@ -51,6 +51,7 @@ import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -343,6 +344,7 @@ class InterruptFlagTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(booleans = {false, true})
     void a_node_and_its_client_keep_working_when_every_callback_leaves_the_flag_set(boolean stored) {
         FileStorage storage = storage();
@@ -412,6 +414,7 @@ class InterruptFlagTest {
     }
 
     @Test
+    @Tag("slow")
     void a_host_and_its_client_keep_working_when_every_callback_leaves_the_flag_set() {
         runHost(GroupType.of("plain", name -> enter("factory", new Machine()), codec("commands"), codec("answers")));
         assertThat(called).contains("restore");

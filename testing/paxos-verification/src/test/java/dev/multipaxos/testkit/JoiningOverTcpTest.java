@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -91,6 +92,7 @@ class JoiningOverTcpTest {
     }
 
     @Test
+    @Tag("slow")
     void all_members_can_move_back_to_their_original_addresses() {
         startAll();
         for (int id = 1; id <= 3; id++) {
@@ -123,6 +125,7 @@ class JoiningOverTcpTest {
      * node.
      */
     @Test
+    @Tag("slow")
     void when_two_nodes_join_with_one_id_the_node_that_is_not_added_stops_and_reports_why() throws Exception {
         startAll();
         PaxosNode<Long, Long> one = cluster.join(new Member(4, after[0]), before);

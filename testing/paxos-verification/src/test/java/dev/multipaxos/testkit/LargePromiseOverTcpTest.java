@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -115,6 +116,7 @@ class LargePromiseOverTcpTest {
     }
 
     @Test
+    @Tag("slow")
     void two_survivors_elect_a_leader_after_the_leader_dies_with_a_full_pipeline() throws IOException {
         startAll();
         int dies = awaitLeaderAndHoldTheOthers(); // No follower votes until the leader has died.

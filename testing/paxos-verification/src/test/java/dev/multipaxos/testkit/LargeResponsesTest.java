@@ -59,7 +59,7 @@ class LargeResponsesTest {
 
     @ParameterizedTest
     @CsvSource({"true", "false"})
-    @Tag("slow")
+    @Tag("extended")
     void groups_that_share_a_connection_respond_to_all_calls(boolean reads) {
         GroupType<Echo, Long, Long> type = GroupType.of("echo", name -> new Echo(), Codec.int64(), PADDED);
         try (PaxosHost host = PaxosHost.builder()

@@ -169,6 +169,7 @@ class MembersTest {
     }
 
     @Test
+    @Tag("slow")
     void a_member_is_not_removed_while_the_remaining_quorum_needs_a_member_with_a_full_disk() throws Exception {
         CompletableFuture<DiskSpace> noticed = new CompletableFuture<>();
         cluster.listener = new NodeListener() {

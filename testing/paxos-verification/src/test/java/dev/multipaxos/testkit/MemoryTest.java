@@ -22,6 +22,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -104,6 +105,7 @@ class MemoryTest {
     }
 
     @Test
+    @Tag("slow")
     void a_node_stays_within_its_memory_limit_while_a_member_is_offline() {
         Limits small = Limits.defaults()
                 .withBatchBytes(16 << 10)

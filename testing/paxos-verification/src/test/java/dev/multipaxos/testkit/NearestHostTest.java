@@ -258,6 +258,7 @@ class NearestHostTest {
     }
 
     @Test
+    @Tag("slow")
     void reads_fail_after_a_group_is_removed_and_succeed_after_it_is_recreated() {
         bootstrap();
         try (HostClient client = through(2).start()) {

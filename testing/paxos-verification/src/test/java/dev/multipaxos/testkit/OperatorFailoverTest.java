@@ -167,6 +167,7 @@ class OperatorFailoverTest {
     }
 
     @Test
+    @Tag("slow")
     void a_backup_or_transfer_moves_to_another_member_when_one_fails() throws IOException {
         List<Predicate<AdminRequest>> kinds = List.of(
                 request -> request.fields().getReadIndex(),
@@ -184,6 +185,7 @@ class OperatorFailoverTest {
     }
 
     @Test
+    @Tag("slow")
     void a_snapshot_that_makes_no_progress_fails_after_the_timeout() {
         fault = (address, request) ->
                 request.task() == Task.SNAPSHOT ? new AdminResponse(1, Status.UNKNOWN, 0, 7, 0, Bytes.EMPTY) : request;

@@ -54,6 +54,7 @@ class PaxosHostTest {
     }
 
     @Test
+    @Tag("extended")
     void groups_have_separate_states_become_quiescent_and_survive_a_restart_of_all_hosts() {
         hosts.start(1, 2, 3);
         hosts.createCounters(200);
@@ -68,7 +69,7 @@ class PaxosHostTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_dead_host_is_replaced_by_one_call() {
         hosts.start(1, 2, 3);
         hosts.createCounters(300);
@@ -120,6 +121,7 @@ class PaxosHostTest {
     }
 
     @Test
+    @Tag("slow")
     void a_replica_that_is_recreated_on_its_host_does_not_reuse_its_old_session() {
         hosts.start(1, 2, 3);
         PaxosGroup<Counter, Long, Long> group =
@@ -136,6 +138,7 @@ class PaxosHostTest {
     }
 
     @Test
+    @Tag("slow")
     void a_recreated_group_starts_empty_even_on_a_host_that_missed_the_removal() {
         hosts.start(1, 2, 3);
         hosts.createCounters(3);
@@ -207,6 +210,7 @@ class PaxosHostTest {
     }
 
     @Test
+    @Tag("slow")
     void a_hung_state_machine_is_reported_and_blocks_no_other_group() {
         hosts.start(1, 2, 3);
         hosts.createCounters(5);
@@ -249,6 +253,7 @@ class PaxosHostTest {
      * directory is unsuitable for a node.
      */
     @Test
+    @Tag("slow")
     void a_start_fails_on_an_unsuitable_data_directory() {
         hosts.start(1, 2, 3);
         hosts.createCounters(1);

@@ -11,6 +11,7 @@ import dev.multipaxos.transport.netty.PaxosClient;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that a client reads from the nearest member and never violates the requested freshness. */
@@ -21,6 +22,7 @@ class ReadsOverTcpTest {
     }
 
     @Test
+    @Tag("slow")
     void a_client_sees_its_own_writes_and_the_acknowledged_writes_of_other_clients() throws Exception {
         try (Service<Long, Long> service = service();
                 PaxosClient<Long, Long> other = service.newClient()) {

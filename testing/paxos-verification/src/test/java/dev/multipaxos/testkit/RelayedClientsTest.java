@@ -43,6 +43,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -188,6 +189,7 @@ class RelayedClientsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_client_leaves_its_relay_when_the_address_of_the_leader_begins_to_work() throws IOException {
         startNodes();
         int leader = leader();
@@ -250,6 +252,7 @@ class RelayedClientsTest {
     }
 
     @Test
+    @Tag("extended")
     void the_authorizer_and_admit_see_the_certificate_name_of_a_relayed_client() throws Exception {
         assumeTrue(CertificateAuthority.isAvailable());
         CertificateAuthority authority = new CertificateAuthority(directory);
@@ -285,6 +288,7 @@ class RelayedClientsTest {
     }
 
     @Test
+    @Tag("slow")
     void an_operator_behind_a_load_balancer_reaches_each_member() throws IOException {
         startNodes();
         int follower = leader() % 3 + 1;
@@ -299,6 +303,7 @@ class RelayedClientsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_host_client_and_an_operator_behind_a_load_balancer_reach_every_group() throws IOException {
         List<PaxosHost> hosts = IntStream.of(1, 2, 3)
                 .mapToObj(id -> closeLater(PaxosHost.builder()

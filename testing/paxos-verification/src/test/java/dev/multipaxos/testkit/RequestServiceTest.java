@@ -162,6 +162,7 @@ class RequestServiceTest {
     }
 
     @Test
+    @Tag("slow")
     void every_member_reaches_the_leader_with_small_and_large_requests() {
         int leader = startAll(3);
         String large = "x".repeat(600 << 10);
@@ -282,6 +283,7 @@ class RequestServiceTest {
     }
 
     @Test
+    @Tag("slow")
     void a_redirect_moves_a_client_with_a_local_query_to_the_leader() {
         int leader = startAll(3);
         int follower = after(leader);
@@ -294,6 +296,7 @@ class RequestServiceTest {
     }
 
     @Test
+    @Tag("slow")
     void a_redirected_client_pauses_while_no_leader_is_known() {
         start(1, 3);
         PaxosClient<String, String> client = client(1);

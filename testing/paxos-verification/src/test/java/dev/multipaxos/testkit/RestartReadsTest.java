@@ -30,6 +30,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -121,6 +122,7 @@ class RestartReadsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_node_skips_the_log_before_its_unverified_snapshot_and_the_change_feed_reads_it_later() {
         ChangeFeed.Position first;
         try (PaxosNode<String, Long> node = startNode(new Count())) {
@@ -146,6 +148,7 @@ class RestartReadsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_node_whose_snapshot_cannot_be_restored_replays_the_whole_log() {
         try (PaxosNode<String, Long> node = startNode(new Count())) {
             fill(node);
@@ -194,6 +197,7 @@ class RestartReadsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_host_skips_the_log_that_it_keeps_for_lagging_members() {
         try (PaxosHost host = startHost()) {
             host.create(COUNT, "quiet").join().propose("once").join();

@@ -13,6 +13,7 @@ import dev.multipaxos.spi.Transport;
 import dev.multipaxos.transport.netty.NettyOptions;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Checks that a node behaves the same whether its event loop runs on the transport's thread or on its own thread. */
 @Timeout(120)
 @Isolated("inspects all threads")
+@Tag("oldest-libraries")
 class SharedThreadTest {
 
     private static NettyTransport transport(boolean shares) {

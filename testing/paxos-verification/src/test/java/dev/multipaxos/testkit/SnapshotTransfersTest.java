@@ -128,6 +128,7 @@ class SnapshotTransfersTest {
     }
 
     @Test
+    @Tag("slow")
     void a_node_that_was_offline_catches_up_from_a_snapshot() {
         PaxosNode<Long, Long> one = leaveThreeBehind();
         propose(one, 30);
@@ -236,7 +237,7 @@ class SnapshotTransfersTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void commands_and_reads_continue_over_tcp_during_a_snapshot_transfer() {
         cluster.overTcp();
         // Avoids elections on a slow machine.

@@ -115,6 +115,7 @@ class SnapshotsTest {
     }
 
     @Test
+    @Tag("slow")
     void three_nodes_take_snapshots_as_their_journals_grow_and_restart_from_them() {
         cluster.retention = SMALL;
         for (int life = 1; life <= 4; life++) {

@@ -22,6 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -126,6 +127,7 @@ class StoreBindingTest {
     }
 
     @Test
+    @Tag("slow")
     void existing_data_reaches_the_members_that_are_added() {
         growToThree(DurableStateMachine.EXISTING_DATA);
     }

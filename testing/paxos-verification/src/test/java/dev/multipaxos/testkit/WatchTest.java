@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -100,6 +101,7 @@ class WatchTest {
     }
 
     @Test
+    @Tag("slow")
     void a_watch_query_runs_again_only_after_commands_on_its_topic() throws Exception {
         AtomicInteger queries = new AtomicInteger();
         try (Service<Long, Long> service =

@@ -366,6 +366,7 @@ class WholeNodesTest {
     }
 
     @Test
+    @Tag("slow")
     void a_follower_that_was_offline_for_long_catches_up_from_the_journal() {
         try (Cluster cluster = new Cluster(3)) {
             cluster.limits = Limits.defaults().withAlpha(8).withRing(16);

@@ -41,6 +41,7 @@ class WitnessHostTest {
 
     /** Also checks that the witness can become a full host. */
     @Test
+    @Tag("slow")
     void two_full_hosts_and_a_witness_survive_the_loss_of_a_full_host() {
         hosts.settings = builder -> builder.version(2);
         hosts.start(1, 2);

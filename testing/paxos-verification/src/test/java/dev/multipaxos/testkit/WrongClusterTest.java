@@ -131,6 +131,7 @@ class WrongClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void a_client_does_not_list_outdated_members_from_a_joining_node_that_is_catching_up() {
         try (PaxosNode<Long, Long> alone = nodes.member("1", 1, new Counter())) {
             alone.propose(1L).join();
@@ -169,6 +170,7 @@ class WrongClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void a_member_without_a_leader_does_not_list_the_members_as_settled() {
         nodes.member("1", 1, new Counter(), 1, 2, 3);
 

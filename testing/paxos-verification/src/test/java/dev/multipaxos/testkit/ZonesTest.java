@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -88,6 +89,7 @@ class ZonesTest {
     }
 
     @Test
+    @Tag("slow")
     void a_running_cluster_can_switch_to_zone_quorums_and_back() throws Exception {
         cluster.startAll();
         get(cluster.node(1).propose(1L));

@@ -14,6 +14,7 @@ import org.flywaydb.core.api.migration.BaseJavaMigration;
 import org.flywaydb.core.api.migration.Context;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -23,6 +24,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 /** Tests Flyway with migrations that create a trigger and rebuild a table that another table references. */
 @ParameterizedClass
 @MethodSource("dev.multipaxos.sqlclients.Deployment#all")
+@Tag("extended")
 class FlywayIT {
     /** Turns foreign keys off, because SQLite cannot otherwise rebuild a table that another table references. */
     static final String SETTINGS = "foreignKeys=false";

@@ -16,12 +16,14 @@ import org.flywaydb.core.Flyway;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
 
 /** Runs the examples in {@code docs/guide/sql-jdbc.md} and {@code docs/guide/sql-frameworks.md}. */
+@Tag("extended")
 class GuideIT {
 
     static class Beans {

@@ -22,6 +22,7 @@ import org.hibernate.community.dialect.SQLiteDialect;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.exception.ConstraintViolationException;
 import org.hibernate.tool.schema.spi.SchemaManagementException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
@@ -36,6 +37,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 /** Tests Hibernate ORM with the SQLite dialect of {@code hibernate-community-dialects}. */
 @ParameterizedClass
 @MethodSource("dev.multipaxos.sqlclients.Deployment#all")
+@Tag("extended")
 class HibernateIT {
 
     @EntityScan(basePackageClasses = Product.class)

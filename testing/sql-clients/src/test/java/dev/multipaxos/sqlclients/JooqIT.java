@@ -25,6 +25,7 @@ import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
@@ -39,6 +40,7 @@ import org.springframework.dao.DuplicateKeyException;
 /** Tests jOOQ's DSL and its metadata API. */
 @ParameterizedClass
 @MethodSource("dev.multipaxos.sqlclients.Deployment#all")
+@Tag("extended")
 class JooqIT {
     private static final Table<Record> QUEUE = table(name("queue"));
     private static final Table<Record> TICKET = table(name("ticket"));

@@ -18,6 +18,7 @@ import liquibase.exception.LiquibaseException;
 import liquibase.resource.ClassLoaderResourceAccessor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -27,6 +28,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 /** Tests Liquibase's update and rollback commands with a changelog that changes columns. */
 @ParameterizedClass
 @MethodSource("dev.multipaxos.sqlclients.Deployment#all")
+@Tag("extended")
 class LiquibaseIT {
     static final String CHANGELOG = "liquibase/changelog.yaml";
 

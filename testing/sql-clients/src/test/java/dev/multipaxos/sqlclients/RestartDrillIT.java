@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Timeout;
  * {@code drill.rounds}, and each round restarts every process with each signal. Without that property, only the leader
  * and one client are restarted.
  */
+@Tag("extended")
 class RestartDrillIT {
     private static final int ROUNDS = Integer.getInteger("drill.rounds", 0);
     private static final int CLIENTS = 2;

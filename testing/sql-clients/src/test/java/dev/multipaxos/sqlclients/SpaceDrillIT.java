@@ -6,6 +6,7 @@ import dev.multipaxos.util.Directories;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Timeout;
  * Runs {@link SpaceDrillMain} against three member processes. All four have heaps of 256 MiB. {@code bin/drill space}
  * sets {@code drill.mib}, the size of the database, and {@code drill.rowBytes}.
  */
+@Tag("extended")
 class SpaceDrillIT {
     private static final int MEBIBYTES = Integer.getInteger("drill.mib", 4);
     private static final int ROW_BYTES = Integer.getInteger("drill.rowBytes", 250);

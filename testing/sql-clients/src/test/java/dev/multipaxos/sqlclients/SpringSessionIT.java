@@ -10,6 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -29,6 +30,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** Tests Spring Session's JDBC repository with the SQLite schema scripts in its jar. */
 @ParameterizedClass
 @MethodSource("dev.multipaxos.sqlclients.Deployment#all")
+@Tag("extended")
 class SpringSessionIT {
     private final Deployment deployment;
     private ConfigurableApplicationContext application;

@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.flyway.FlywayAutoConfiguration;
@@ -11,6 +12,7 @@ import org.springframework.boot.autoconfigure.liquibase.LiquibaseAutoConfigurati
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Tests the Spring Boot properties that run migrations when an application starts. */
+@Tag("extended")
 class StartupMigrationsIT {
 
     @ImportAutoConfiguration(FlywayAutoConfiguration.class)

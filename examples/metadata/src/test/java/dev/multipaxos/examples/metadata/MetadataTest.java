@@ -68,6 +68,7 @@ class MetadataTest {
     }
 
     @ParameterizedTest
+    @Tag("extended")
     @MethodSource("seeds")
     void nodes_survive_the_simulated_faults(long seed) {
         assertThatCode(() -> new Simulation(seed, SimulationConfig.DEFAULT, new Requests()).run(2_000))
@@ -76,7 +77,7 @@ class MetadataTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    @Tag("slow")
+    @Tag("extended")
     void hosted_groups_survive_the_simulated_faults(long seed) {
         assertThatCode(() -> new Simulation(seed, SimulationConfig.DEFAULT.withGroups(2, 2), new Requests()).run(2_000))
                 .doesNotThrowAnyException();

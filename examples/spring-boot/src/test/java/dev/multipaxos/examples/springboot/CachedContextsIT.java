@@ -6,6 +6,7 @@ import dev.multipaxos.PaxosNode;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
@@ -20,6 +21,7 @@ import org.springframework.test.context.TestPropertySource;
             "multipaxos.timing.call-deadline=5m",
             "map.audit-log=target/audit.log"
         })
+@Tag("extended")
 class CachedContextsIT {
     private static final Change PUT = new Change(Change.Kind.PUT, "colour", "red", null);
     private static final List<PaxosNode<Change, String>> EARLIER = new CopyOnWriteArrayList<>();

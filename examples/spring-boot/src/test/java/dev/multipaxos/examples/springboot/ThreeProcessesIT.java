@@ -27,10 +27,12 @@ import java.util.stream.IntStream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the packaged application as three processes of its executable jar. */
+@Tag("extended")
 class ThreeProcessesIT {
     private static final Duration PATIENCE = Duration.ofMinutes(5);
     private static final int MEMBERS = 3;

@@ -8,11 +8,13 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Runs the demo, which is the first program that many users try. */
 @Timeout(300)
+@Tag("extended")
 class DemoIT {
     private final StringWriter output = new StringWriter();
 

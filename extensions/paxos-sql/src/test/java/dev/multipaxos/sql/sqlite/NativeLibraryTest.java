@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.fixtures.Launcher;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -20,6 +21,7 @@ class NativeLibraryTest {
     }
 
     @Test
+    @Tag("slow")
     void a_killed_process_leaves_no_native_library(@TempDir Path temporary) {
         Launcher.java(NativeLibraryTest.class)
                 .options("-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + temporary)

@@ -92,6 +92,7 @@ class BackupExportTest {
     }
 
     @Test
+    @Tag("slow")
     void a_backup_with_custom_limits_and_group_is_exported_if_given_these_settings() throws Exception {
         Limits limits = Limits.defaults().withValueBytes(2 << 20);
         String address = Ports.freeAddresses(1).get(0);

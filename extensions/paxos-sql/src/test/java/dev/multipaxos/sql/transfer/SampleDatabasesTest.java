@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,6 +24,7 @@ class SampleDatabasesTest {
 
     /** Compares plain SQLite with the database of every member, and with an export. */
     @ParameterizedTest
+    @Tag("slow")
     @CsvSource({
         "chinook/Chinook_Sqlite.sql, PlaylistTrack, 8715",
         "chinook/Chinook_Sqlite_AutoIncrementPKs.sql, Track, 3503",

@@ -99,6 +99,7 @@ class PlantedAnomaliesTest {
     }
 
     @Test
+    @Tag("extended")
     void a_stale_read_among_ten_clients_is_found_with_a_small_counterexample() {
         assertFound(50, 10, 400, 2);
     }

@@ -129,6 +129,7 @@ class ClusterTestTest {
     }
 
     @Test
+    @Tag("slow")
     void no_more_seeds_run_after_the_maximum_number_of_failures() {
         EngineExecutionResults results = run(SampleTests.class, "superstitious", Map.of());
 
@@ -152,6 +153,7 @@ class ClusterTestTest {
     }
 
     @Test
+    @Tag("extended")
     void fresh_seeds_differ_between_runs() {
         Map<String, String> fresh = Map.of(ClusterTestPlan.FIRST, ClusterTestPlan.FRESH);
 

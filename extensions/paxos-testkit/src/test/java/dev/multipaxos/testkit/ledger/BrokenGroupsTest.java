@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -75,6 +76,7 @@ class BrokenGroupsTest {
     }
 
     @Test
+    @Tag("slow")
     void a_static_cache_that_mixes_up_groups_is_caught_only_with_several_groups() {
         new Simulation(1, SimulationConfig.DEFAULT, withSharedReceipts()).run(MILLIS);
         new Simulation(1, SimulationConfig.parse("groups=1,faults=KILL"), withSharedReceipts()).run(MILLIS);

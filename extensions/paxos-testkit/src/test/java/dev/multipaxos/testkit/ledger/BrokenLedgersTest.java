@@ -26,12 +26,15 @@ import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Simulates ledgers (example state machines) that each have one bug, and checks that the failure message identifies the
  * problem, the slot and the node.
  */
+@Tag("slow")
+@Tag("search")
 class BrokenLedgersTest {
 
     private static final int SEEDS = 50;

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the examples of {@code docs/guide/testing-your-state-machine.md}. */
@@ -65,6 +66,7 @@ class TutorialTest {
     }
 
     @Test
+    @Tag("slow")
     void a_simulation_runs_without_junit() {
         for (long seed = 1; seed <= 5; seed++) {
             new Simulation(seed, SimulationConfig.DEFAULT, new LedgerWorkload()).run(EVENTS);

@@ -15,6 +15,7 @@ import dev.multipaxos.testkit.sim.SimulationConfig;
 import dev.multipaxos.testkit.sim.Workload;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Simulates groups on hosts whose state machines have their own stores. */
@@ -38,6 +39,7 @@ class HostedStoresTest {
     }
 
     @ClusterTest(seeds = 2, events = 3_000)
+    @Tag("slow")
     void correct_stores_survive_crashes_moves_and_removals(ClusterSimulation cluster) {
         cluster.groups(2, 2).faults(Fault.KILL, Fault.POWER_LOSS, Fault.MOVE_GROUP, Fault.REMOVE_GROUP);
         cluster.run(new TallyWorkload(place -> new Tally(place.directory(), 2, 4), true));

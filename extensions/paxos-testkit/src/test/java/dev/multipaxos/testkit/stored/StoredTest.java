@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Simulates clusters whose state machines have their own stores, which survive restarts of the nodes. */
@@ -37,12 +38,14 @@ class StoredTest {
     }
 
     @ClusterTest(seeds = 5)
+    @Tag("slow")
     void stores_resume_correctly_under_frequent_power_losses(ClusterSimulation cluster) {
         cluster.faults(Fault.KILL, Fault.POWER_LOSS, Fault.POWER_LOSS_OF_ALL, Fault.POWER_LOSS_AT_START);
         cluster.run(workload(true));
     }
 
     @ClusterTest(seeds = 3)
+    @Tag("slow")
     void a_later_release_takes_over_the_stores_of_the_earlier_one(ClusterSimulation cluster) {
         cluster.run(Workload.rollingUpgrade(workload(true), 1, workload(true), 2));
     }

@@ -37,6 +37,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -437,6 +438,7 @@ class CatalogMachineTest {
      * a change that alters the checksum needs a new format.
      */
     @Test
+    @Tag("slow")
     void random_logs_keep_the_rules_and_always_give_the_same_states() throws IOException {
         assertThat(List.of(runRandomLogs(false), runRandomLogs(true))).containsOnly(4_098_127_064L);
     }

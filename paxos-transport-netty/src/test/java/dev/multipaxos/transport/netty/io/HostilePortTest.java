@@ -150,7 +150,7 @@ class HostilePortTest extends LeakChecked {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void each_kind_of_probe_is_logged_once_and_a_port_scan_is_not_logged() throws IOException {
         byte[] http = "GET /metrics HTTP/1.1\r\nHost: here\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
         byte[] tls = bytes(0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3);

@@ -9,11 +9,13 @@ import dev.multipaxos.transport.netty.PaxosClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that processes with 64 MB of heap can write, send, install and restore a snapshot of 200 MB. */
+@Tag("extended")
 class BigSnapshotIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final int HEAP_MIB = 64;

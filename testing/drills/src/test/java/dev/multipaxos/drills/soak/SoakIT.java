@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.examples.kv.Kv;
 import dev.multipaxos.fixtures.Launcher;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** A short run of {@code bin/kv soak}, which changes the membership while it kills, pauses and partitions members. */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs all of 127.0.0.0/8 on this machine, and signals")
+@Tag("extended")
 class SoakIT {
     private static final int SECONDS = Integer.getInteger("soak.seconds", 20);
     private static final Duration TIMEOUT = Duration.ofMinutes(20);

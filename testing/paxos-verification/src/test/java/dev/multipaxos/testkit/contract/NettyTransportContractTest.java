@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  * test client implements the framing that {@code docs/internals/transport.md} describes.
  */
 @Isolated("the contract inspects all threads")
+@Tag("oldest-libraries")
 class NettyTransportContractTest extends TransportContract {
 
     @Override

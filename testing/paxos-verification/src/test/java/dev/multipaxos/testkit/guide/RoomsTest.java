@@ -122,6 +122,7 @@ class RoomsTest {
     }
 
     @Test
+    @Tag("extended")
     void a_specification_that_ignores_log_time_or_ended_sessions_fails_the_check() {
         Forgetful timeless = new Forgetful(
                 book -> new Timed<>(book.command(), book.slot(), Instant.EPOCH, book.session(), book.ended()));

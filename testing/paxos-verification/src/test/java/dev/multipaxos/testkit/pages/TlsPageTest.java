@@ -129,7 +129,7 @@ class TlsPageTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_rolling_restart_enables_tls_on_a_running_cluster() {
         for (int id = 1; id <= 3; id++) {
             start(id, NettyTransport.tcp());

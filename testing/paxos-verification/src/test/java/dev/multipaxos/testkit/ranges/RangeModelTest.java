@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Runs random transactions against the state machines of ranges (groups that each store a span of keys), without
  * consensus. {@code -Dranges.seeds} sets the number of seeds, and {@code -Dranges.first} sets the first seed.
  */
+@Tag("slow")
+@Tag("search")
 class RangeModelTest {
 
     private static final long FIRST = Long.getLong("ranges.first", 1);

@@ -69,6 +69,7 @@ class RangeReplicasTest {
     }
 
     @Test
+    @Tag("extended")
     void a_replica_in_a_store_equals_a_replica_in_the_heap() throws IOException {
         for (int seed = 1; seed <= SEEDS; seed++) {
             CrashingReplica stored = new CrashingReplica(NAME, new SplittableRandom(-seed));

@@ -13,6 +13,7 @@ import dev.multipaxos.runtime.monitoring.HealthLog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -37,6 +38,7 @@ class ApplyHealthTest {
     }
 
     @Test
+    @Tag("slow")
     void a_state_machine_that_works_through_a_long_slot_does_not_hang_until_it_stops() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.start();

@@ -43,6 +43,7 @@ class AutomaticMembershipSimulationTest {
 
     @ParameterizedTest(name = "{0}, seed {1}")
     @MethodSource("runs")
+    @Tag("slow")
     void whatever_happens_to_one_machine_of_three_the_others_serve_one_cluster(Kind kind, long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         Duration latency = Duration.ofMillis(random.nextInt(3) * 20L);

@@ -272,6 +272,7 @@ class AutomaticMembershipTest {
     }
 
     @ParameterizedTest
+    @Tag("slow")
     @EnumSource(Kind.class)
     void a_new_member_is_not_ready_before_its_snapshot_has_arrived(Kind kind) {
         AutomaticCluster cluster = cluster(kind, 3);

@@ -53,11 +53,13 @@ class CombinedFeaturesSimulationTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
+    @Tag("slow")
     void the_work_runs_on_one_member_and_the_feed_equals_the_executed_commands(long seed) {
         new Run(seed).run();
     }
 
     @Test
+    @Tag("slow")
     void a_seed_runs_the_same_way_each_time() {
         assertThat(new Run(FIRST).run()).isEqualTo(new Run(FIRST).run());
     }

@@ -11,9 +11,12 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests how complete nodes detect divergence: replicas whose states or results differ although the log is the same. */
+@Tag("slow")
+@Tag("search")
 class DifferingCopiesTest {
 
     private static final Duration SECOND = Duration.ofSeconds(1);

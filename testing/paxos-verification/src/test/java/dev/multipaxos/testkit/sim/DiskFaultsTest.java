@@ -10,11 +10,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the faults that the simulated disk injects, and checks that a cluster tolerates these faults. */
+@Tag("slow")
+@Tag("search")
 class DiskFaultsTest {
     private static final long EVENTS = 5_000;
     private static final String JOURNAL = "journal-1";

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.core.Replica;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that one election suffices, and that a returning member catches up, on slow links and disks. */
@@ -17,6 +18,7 @@ class ElectionEfficiencyTest {
 
     /** Members that start together also time out together. Their first fsync is slow, as in a new JVM. */
     @Test
+    @Tag("slow")
     void members_that_start_together_elect_their_first_candidate() {
         List<Long> contested = new ArrayList<>();
         for (long seed = 1; seed <= 40; seed++) {
@@ -68,6 +70,7 @@ class ElectionEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_member_catches_up_although_new_commands_need_most_of_its_link() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.limits = cluster.limits.withAlpha(64).withRing(128);

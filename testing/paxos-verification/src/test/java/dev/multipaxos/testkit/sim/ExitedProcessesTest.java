@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,6 +24,7 @@ class ExitedProcessesTest {
     private final SteppedHosts world = new SteppedHosts(1);
 
     @ParameterizedTest
+    @Tag("slow")
     @ValueSource(strings = {"nodes=3", "nodes=3,groups=1"})
     void peers_learn_that_a_killed_process_has_exited(String cluster) {
         SimulationConfig config = SimulationConfig.parse(cluster).withForced(Set.of(Fault.KILL));

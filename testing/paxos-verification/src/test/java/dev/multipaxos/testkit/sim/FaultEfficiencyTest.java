@@ -4,6 +4,7 @@ import static dev.multipaxos.testkit.sim.ResourceCluster.MILLI;
 import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
 
 import java.util.function.IntConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -34,6 +35,7 @@ class FaultEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void commands_succeed_through_pauses_of_300_ms() {
         EfficiencyTrial.run((trial, cluster) -> check(trial, cluster, 1_500, leader -> {
             cluster.node(1 + cluster.random.nextInt(3)).pauseUntil(cluster.now() + 300 * MILLI);
@@ -41,6 +43,7 @@ class FaultEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void commands_succeed_although_frames_are_lost_silently() {
         EfficiencyTrial.run((trial, cluster) -> {
             double loss = trial.draw("lossPercent", 1, 20) / 100.0;
@@ -49,6 +52,7 @@ class FaultEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void commands_succeed_although_connections_are_reset() {
         EfficiencyTrial.run((trial, cluster) -> check(trial, cluster, 1_000, leader -> {
             cluster.network().closeConnectionsTo(1 + cluster.random.nextInt(3));
@@ -56,6 +60,7 @@ class FaultEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void commands_succeed_when_the_leader_is_cut_off_in_one_direction() {
         EfficiencyTrial.run((trial, cluster) -> {
             boolean isDeaf = trial.draw("isDeaf", 0, 1) == 1;
@@ -68,6 +73,7 @@ class FaultEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void commands_succeed_when_the_leader_reaches_only_one_follower() {
         EfficiencyTrial.run((trial, cluster) -> check(trial, cluster, 2_000, leader -> {
             int other = cluster.others(leader).get(1);

@@ -5,6 +5,7 @@ import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.NodeHealth.Reason;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -36,6 +37,7 @@ class FitnessTest {
     }
 
     @Test
+    @Tag("slow")
     void a_hung_state_machine_is_named_and_does_not_get_the_leadership_back_until_it_recovers() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.node(1).priority = 1;
@@ -131,6 +133,7 @@ class FitnessTest {
     }
 
     @Test
+    @Tag("slow")
     void overload_is_named_and_is_only_a_warning() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.applyCost(10 * MILLI);
@@ -147,6 +150,7 @@ class FitnessTest {
     }
 
     @Test
+    @Tag("slow")
     void a_healthy_cluster_across_regions_has_no_problem_and_keeps_its_leader() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.roundTrip(120 * MILLI);
@@ -164,6 +168,7 @@ class FitnessTest {
     }
 
     @Test
+    @Tag("slow")
     void a_leader_stays_although_its_own_load_makes_its_links_look_long() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.roundTrip(40 * MILLI);
@@ -179,6 +184,7 @@ class FitnessTest {
     }
 
     @Test
+    @Tag("slow")
     void a_leader_stays_although_forwarded_commands_make_its_links_look_long() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.roundTrip(40 * MILLI);

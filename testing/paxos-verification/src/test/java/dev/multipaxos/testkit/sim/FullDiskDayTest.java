@@ -5,12 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.PaxosException;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests that nodes recover after their disks have been full for a day. During that day, a disk stays full even if its
  * node deletes files.
  */
+@Tag("slow")
+@Tag("search")
 class FullDiskDayTest {
 
     private static final Duration DEADLINE = Duration.ofSeconds(10);

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests compaction and recovery of a simulated host's journal, which is shared by all groups on that host. */
@@ -127,6 +128,7 @@ class HostJournalCompactionTest {
     }
 
     @Test
+    @Tag("slow")
     void the_files_of_a_removed_group_are_deleted_despite_a_power_loss_at_any_operation() {
         SteppedHost host = bootstrapWithGroups(1);
         SteppedHost other = world.host(host.id % 3 + 1);

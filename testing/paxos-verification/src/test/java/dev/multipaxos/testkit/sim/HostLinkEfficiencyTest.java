@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -52,6 +53,7 @@ class HostLinkEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void leaders_are_balanced_on_full_links_without_failed_calls() {
         EfficiencyTrial.runOnHosts((trial, cluster) -> {
             long roundTrip = trial.draw("rttMillis", 200, 300) * MILLI;
@@ -70,6 +72,7 @@ class HostLinkEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void many_groups_share_a_slow_link_when_more_is_offered_than_it_carries() {
         EfficiencyTrial.runOnHosts((trial, cluster) -> {
             int commandBytes = trial.draw("commandBytes", 4_000, 10_000);
@@ -98,6 +101,7 @@ class HostLinkEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void groups_keep_working_when_all_links_are_overloaded() {
         EfficiencyTrial.runOnHosts((trial, cluster) -> {
             int commandBytes = 10_000;

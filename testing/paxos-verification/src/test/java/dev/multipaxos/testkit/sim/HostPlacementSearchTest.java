@@ -8,6 +8,7 @@ import dev.multipaxos.wire.catalog.HostEntry;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -16,6 +17,8 @@ import org.junit.jupiter.api.Test;
  * seeds, and {@code -Dhosts.first} sets the first seed.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The invariant checkers verify the results.
+@Tag("slow")
+@Tag("search")
 class HostPlacementSearchTest {
 
     private static final List<String> NAMES = List.of("a", "b");

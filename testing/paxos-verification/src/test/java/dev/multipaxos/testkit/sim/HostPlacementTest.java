@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -118,6 +119,7 @@ class HostPlacementTest {
     // ---- cancellation
 
     @Test
+    @Tag("slow")
     void a_move_can_be_cancelled_at_any_moment() {
         bootstrap(4);
         Set<String> outcomes = new TreeSet<>();
@@ -283,6 +285,7 @@ class HostPlacementTest {
     }
 
     @Test
+    @Tag("slow")
     void a_witness_keeps_its_journal_short_and_never_leads() {
         world.witnesses.add(1);
         world.bootstrap(3);

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that one group cannot harm the other groups on its simulated host. */
@@ -86,6 +87,7 @@ class HostSharingTest {
     }
 
     @Test
+    @Tag("slow")
     void host_heartbeats_are_sent_in_the_middle_of_a_long_event_loop_iteration() {
         world.bootstrap(3);
         List<String> names = world.createMany(270);

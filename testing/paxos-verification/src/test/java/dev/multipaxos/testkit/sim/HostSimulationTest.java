@@ -6,12 +6,15 @@ import java.time.Duration;
 import java.util.EnumSet;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Simulates complete hosts. {@code -Dhosts.seeds} sets the number of seeds, and {@code -Dhosts.first} sets the first
  * seed.
  */
+@Tag("slow")
+@Tag("search")
 class HostSimulationTest {
 
     private static final long FIRST = Long.getLong("hosts.first", 1);

@@ -259,6 +259,7 @@ class HostSlotPathTest {
 
     /** The test alters the member ids and the storage id (which identifies a disk) that accompany a real vote. */
     @Test
+    @Tag("slow")
     void a_vote_with_a_wrong_member_id_or_storage_id_does_not_count() {
         BusyGroups load = saturate();
         int probe = id(PROBE);

@@ -3,6 +3,7 @@ package dev.multipaxos.testkit.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -11,6 +12,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Runs range transactions on simulated hosts. {@code -Dhosted.seeds} sets the number of seeds, and {@code
  * -Dhosted.first} sets the first seed.
  */
+@Tag("slow")
+@Tag("search")
 class HostedRangesTest {
 
     private static final long FIRST = Long.getLong("hosted.first", 1);

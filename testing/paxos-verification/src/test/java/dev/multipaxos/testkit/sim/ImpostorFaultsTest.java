@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -11,6 +12,8 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests impostors: nodes that use a member's id but do not have that member's current data directory. An impostor must
  * be rejected, and must stop and report the reason. The other members must continue.
  */
+@Tag("slow")
+@Tag("search")
 class ImpostorFaultsTest {
     private static final long EVENTS = 5_000;
 

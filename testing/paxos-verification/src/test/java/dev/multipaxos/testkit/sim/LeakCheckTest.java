@@ -5,12 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Map;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Runs the check for resource leaks on the unmodified library. The library is loaded outside its Java module, so that
  * the check can read private fields. {@link LeakMutants} lists leaks that the check must detect.
  */
+@Tag("slow")
+@Tag("search")
 class LeakCheckTest {
 
     private static final long FIRST = 7_000;

@@ -5,6 +5,7 @@ import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Members use slow and distant links well. {@link EfficiencyTrial} describes how to select seeds and parameters. */
@@ -54,6 +55,7 @@ class LinkEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void commands_fill_a_distant_link_without_an_election() {
         EfficiencyTrial.run((trial, cluster) -> {
             drawRoundTrip(trial, cluster);
@@ -63,6 +65,7 @@ class LinkEfficiencyTest {
 
     /** A group of a host has few slots in flight, which must carry the bytes of a whole round trip. */
     @Test
+    @Tag("slow")
     void a_single_group_fills_the_longest_link() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.roundTrip(trial.draw("rttMillis", 250, 300) * MILLI);
@@ -89,6 +92,7 @@ class LinkEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_slow_link_stays_useful_when_more_is_offered_than_it_carries() {
         EfficiencyTrial.run((trial, cluster) -> {
             drawRoundTrip(trial, cluster);
@@ -112,6 +116,7 @@ class LinkEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_commit_takes_one_round_trip_and_an_fsync() {
         EfficiencyTrial.run((trial, cluster) -> {
             long roundTrip = drawRoundTrip(trial, cluster);
@@ -130,6 +135,7 @@ class LinkEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void large_commands_are_sent_about_once_and_cause_no_election() {
         EfficiencyTrial.run((trial, cluster) -> {
             drawRoundTrip(trial, cluster);
@@ -154,6 +160,7 @@ class LinkEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_member_that_catches_up_receives_the_log_about_once() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.start(trial.draw("groups", 1, 4));
@@ -169,6 +176,7 @@ class LinkEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_snapshot_crosses_a_very_slow_link_about_once() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.snapshotBytes = trial.draw("snapshotBytes", 3_000_000, 4_000_000);
@@ -219,6 +227,7 @@ class LinkEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_follower_on_a_slow_link_does_not_slow_the_others() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.start(trial.draw("groups", 1, 4));
@@ -243,6 +252,7 @@ class LinkEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_new_cluster_elects_one_leader() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.roundTrip(MILLI * trial.draw("isDistant", 0, 1) * trial.draw("rttMillis", 30, 300) + 200);
@@ -260,6 +270,7 @@ class LinkEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_long_round_trip_does_not_lengthen_a_lease() {
         EfficiencyTrial.runOnNodes((trial, cluster) -> {
             cluster.roundTrip(trial.draw("rttMillis", 60, 120) * MILLI);
@@ -281,6 +292,7 @@ class LinkEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_seed_determines_a_run_although_timeouts_follow_measurements() {
         assertEquals(traceHashOfFailover(), traceHashOfFailover());
     }
@@ -300,6 +312,7 @@ class LinkEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_short_round_trip_does_not_shorten_the_configured_election_timeout() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.timing = cluster.timing.withElectionTimeout(Duration.ofSeconds(2));

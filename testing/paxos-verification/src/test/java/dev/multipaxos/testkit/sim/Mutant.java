@@ -24,9 +24,11 @@ import org.jspecify.annotations.Nullable;
 record Mutant(String name, String breaks, String file, String original, String replacement, String test, String pending)
         implements Plant {
 
+    private static final String CORE = "paxos-core/src/main/java/dev/multipaxos/core/";
+
     /** Creates a bug in {@code dev.multipaxos.core}. */
     static Mutant core(String type, String name, String breaks, String original, String replacement) {
-        return in("paxos-core/src/main/java/dev/multipaxos/core/", type, name, breaks, original, replacement);
+        return in(CORE, type, name, breaks, original, replacement);
     }
 
     /** Creates a bug in {@code dev.multipaxos.runtime}. */
@@ -93,6 +95,11 @@ record Mutant(String name, String breaks, String file, String original, String r
      */
     Mutant pendingAs(String why) {
         return new Mutant(name, breaks, file, original, replacement, test, why);
+    }
+
+    @Override
+    public boolean isInCore() {
+        return file.startsWith(CORE);
     }
 
     @Override

@@ -6,6 +6,7 @@ import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -34,12 +35,14 @@ class OverloadEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void ten_times_the_capacity_is_served_at_the_capacity_and_leaves_no_backlog() {
         EfficiencyTrial.run((trial, cluster) -> checkOverload(trial, cluster, start(trial, cluster), 10));
     }
 
     /** The commands that fit into the session's window meet their deadlines, so only the caller sees failures. */
     @Test
+    @Tag("slow")
     void an_overload_that_only_the_caller_sees_leaves_no_backlog_on_the_leader() {
         EfficiencyTrial.run((trial, cluster) ->
                 checkOverload(trial, cluster, start(trial, cluster, trial.draw("applyMicros", 1_000, 1_200)), 10));
@@ -73,6 +76,7 @@ class OverloadEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_burst_that_fits_its_deadlines_completes() {
         EfficiencyTrial.run((trial, cluster) -> {
             double capacity = start(trial, cluster);
@@ -95,6 +99,7 @@ class OverloadEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_short_surge_that_fits_its_deadlines_completes() {
         EfficiencyTrial.run((trial, cluster) -> {
             double capacity = start(trial, cluster);
@@ -111,6 +116,7 @@ class OverloadEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_modest_session_is_served_beside_a_greedy_one() {
         EfficiencyTrial.run((trial, cluster) -> {
             double capacity = start(trial, cluster);
@@ -129,6 +135,7 @@ class OverloadEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_refused_command_is_never_applied_although_frames_are_lost_and_leaders_change() {
         EfficiencyTrial.run((trial, cluster) -> {
             double capacity = start(trial, cluster);

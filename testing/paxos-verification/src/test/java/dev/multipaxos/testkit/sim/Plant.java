@@ -19,6 +19,11 @@ interface Plant {
         return "";
     }
 
+    /** {@return whether the bug is in the protocol core, which is the package {@code dev.multipaxos.core}} */
+    default boolean isInCore() {
+        return false;
+    }
+
     /** {@return whether a dedicated test, which ignores the seed, catches the bug in place of the simulation} */
     default boolean hasOwnTest() {
         return false;

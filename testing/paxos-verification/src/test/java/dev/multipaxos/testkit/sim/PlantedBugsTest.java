@@ -15,16 +15,17 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Checks that the simulation detects every planted (deliberate) bug. The test replays the seeds that are recorded as
- * catching each bug. Run {@code bin/planted-bugs --record} to update these seeds. This test takes minutes, so it runs
- * only with {@code -Pall}.
+ * catching each bug. Run {@code bin/planted-bugs --record} to update these seeds.
  */
+@Tag("slow")
+@Tag("planted")
 class PlantedBugsTest {
 
     private static final long SEEDS_MIN = 200;
@@ -40,14 +41,27 @@ class PlantedBugsTest {
 
     private static final Map<String, CompletableFuture<Optional<String>>> FOUND = new HashMap<>();
 
+    static List<Plant> inCore() {
+        return search(bugs(true));
+    }
+
+    static List<Plant> outsideCore() {
+        return search(bugs(false));
+    }
+
+    private static List<Plant> bugs(boolean inCore) {
+        return Plants.caught().stream().filter(bug -> bug.isInCore() == inCore).toList();
+    }
+
     /**
-     * Runs the bugs that have their own test first, because some of those tests have real timeouts. The simulations
-     * follow at a low priority, so that the tests of other modules get the CPU first.
+     * Starts the searches for some bugs, and returns those bugs. The bugs that have their own test run first, because
+     * some of those tests have real timeouts. The simulations follow at a low priority, so that the tests of other
+     * modules get the CPU first.
      */
-    @BeforeAll
-    static void search() {
-        caught().stream().filter(Plant::hasOwnTest).forEach(bug -> submit(bug, Thread.NORM_PRIORITY));
-        caught().stream().filter(bug -> !bug.hasOwnTest()).forEach(bug -> submit(bug, Thread.MIN_PRIORITY));
+    private static List<Plant> search(List<Plant> bugs) {
+        bugs.stream().filter(Plant::hasOwnTest).forEach(bug -> submit(bug, Thread.NORM_PRIORITY));
+        bugs.stream().filter(bug -> !bug.hasOwnTest()).forEach(bug -> submit(bug, Thread.MIN_PRIORITY));
+        return bugs;
     }
 
     @SuppressWarnings("ThreadPriorityCheck") // The priority affects only the duration of the build.
@@ -62,10 +76,6 @@ class PlantedBugsTest {
     @AfterAll
     static void end() {
         SEARCHES.shutdownNow();
-    }
-
-    static List<Plant> caught() {
-        return Plants.caught();
     }
 
     /**
@@ -94,8 +104,19 @@ class PlantedBugsTest {
     }
 
     @ParameterizedTest
-    @MethodSource("caught")
-    void a_planted_bug_is_caught(Plant bug) {
+    @MethodSource("inCore")
+    void a_bug_in_the_protocol_core_is_caught(Plant bug) {
+        assertCaught(bug);
+    }
+
+    @ParameterizedTest
+    @Tag("extended")
+    @MethodSource("outsideCore")
+    void a_bug_outside_the_protocol_core_is_caught(Plant bug) {
+        assertCaught(bug);
+    }
+
+    private static void assertCaught(Plant bug) {
         Catch recorded = recorded(bug);
         assertThat(requireNonNull(FOUND.get(bug.name())).join())
                 .as(
@@ -115,9 +136,20 @@ class PlantedBugsTest {
     }
 
     @Test
-    void the_tests_that_must_detect_a_bug_pass_without_the_bug() {
+    void the_tests_that_must_detect_a_bug_in_the_protocol_core_pass_without_the_bug() {
+        assertTestsPassWithoutBugs(true);
+    }
+
+    @Test
+    @Tag("extended")
+    void the_tests_that_must_detect_a_bug_outside_the_protocol_core_pass_without_the_bug() {
+        assertTestsPassWithoutBugs(false);
+    }
+
+    private static void assertTestsPassWithoutBugs(boolean inCore) {
         MutantLoader none = new MutantLoader(Map.of());
         List<String> failures = Plants.mutants()
+                .filter(bug -> bug.isInCore() == inCore)
                 .map(Mutant::test)
                 .filter(test -> !test.isEmpty())
                 .distinct()

@@ -6,6 +6,7 @@ import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -26,6 +27,7 @@ class QueueEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void ordered_commands_are_served_near_the_capacity() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.isOrdered = true;
@@ -35,6 +37,7 @@ class QueueEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_full_link_to_the_leader_is_served_at_its_capacity_and_leaves_no_backlog() {
         EfficiencyTrial.run((trial, cluster) -> {
             int bytesPerSecond = trial.draw("megabits", 5, 10) * 125_000;
@@ -87,6 +90,7 @@ class QueueEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_renewal_does_not_wait_for_the_backlog_of_another_session() {
         EfficiencyTrial.run((trial, cluster) -> {
             double capacity = start(trial, cluster);

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ShrinkerTest {
@@ -89,6 +90,7 @@ class ShrinkerTest {
     }
 
     @Test
+    @Tag("slow")
     void a_planted_bug_is_shrunk_to_the_same_smaller_run_each_time() {
         Violation found = null;
         for (long seed = 1; found == null; seed++) {

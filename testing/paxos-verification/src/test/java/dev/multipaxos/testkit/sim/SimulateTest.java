@@ -54,6 +54,7 @@ class SimulateTest {
     }
 
     @Test
+    @Tag("slow")
     void a_replay_prints_every_step_and_draws_a_diagram_of_the_last_steps() throws IOException {
         Path picture = directory.resolve("seed.svg");
 
@@ -85,6 +86,7 @@ class SimulateTest {
     }
 
     @Test
+    @Tag("slow")
     void a_violation_is_shrunk_and_written_to_a_report_and_the_printed_command_reproduces_it() throws IOException {
         Function<Reproduction, Simulation> broken =
                 of -> new Simulation(of.seed(), of.config(), PlantedBug.VALUE_CHANGED.faultHook());

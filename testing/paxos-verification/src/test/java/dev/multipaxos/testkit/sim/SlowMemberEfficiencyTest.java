@@ -4,6 +4,7 @@ import static dev.multipaxos.testkit.sim.ResourceCluster.MILLI;
 import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
 
 import java.util.function.IntConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -54,6 +55,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_priority_does_not_keep_a_hung_leader() {
         EfficiencyTrial.run((trial, cluster) -> {
             prefer(cluster, trial.draw("preferred", 1, 3));
@@ -62,6 +64,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_priority_keeps_a_distant_leader() {
         EfficiencyTrial.run((trial, cluster) -> {
             int preferred = trial.draw("preferred", 1, 3);
@@ -85,6 +88,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void commands_resume_when_the_leaders_disk_hangs() {
         EfficiencyTrial.run((trial, cluster) -> {
             start(trial, cluster);
@@ -93,6 +97,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void commands_continue_when_a_followers_apply_or_disk_hangs() {
         EfficiencyTrial.run((trial, cluster) -> {
             start(trial, cluster);
@@ -108,11 +113,13 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void commands_resume_when_the_connection_for_long_frames_goes_silent() {
         EfficiencyTrial.run((trial, cluster) -> checkSilence(trial, cluster, SimulatedLink.Lane.LONG, LONG_BYTES));
     }
 
     @Test
+    @Tag("slow")
     void commands_resume_when_the_connection_for_short_frames_goes_silent() {
         EfficiencyTrial.run((trial, cluster) -> checkSilence(trial, cluster, SimulatedLink.Lane.SHORT, SHORT_BYTES));
     }
@@ -148,6 +155,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_leader_whose_apply_is_ten_times_slower_is_replaced() {
         EfficiencyTrial.run((trial, cluster) -> {
             start(trial, cluster);
@@ -159,6 +167,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_leader_whose_disk_is_slow_does_not_slow_the_cluster() {
         EfficiencyTrial.run((trial, cluster) -> {
             start(trial, cluster);
@@ -168,6 +177,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void a_leader_that_is_far_from_the_others_is_replaced() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.roundTrip(trial.draw("rttMillis", 1, 20) * MILLI);
@@ -178,6 +188,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void the_leader_stays_when_all_members_are_equally_slow() {
         EfficiencyTrial.run((trial, cluster) -> {
             start(trial, cluster);
@@ -195,6 +206,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void the_leader_stays_during_one_expensive_command() {
         EfficiencyTrial.run((trial, cluster) -> {
             start(trial, cluster);
@@ -212,6 +224,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void an_unfit_member_leads_when_no_other_can() {
         EfficiencyTrial.run((trial, cluster) -> {
             start(trial, cluster);
@@ -231,6 +244,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
     void leadership_does_not_chase_a_slowness_that_keeps_moving() {
         EfficiencyTrial.run((trial, cluster) -> {
             start(trial, cluster);

@@ -2,12 +2,15 @@ package dev.multipaxos.testkit.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Runs a workload with timers and sessions. {@link ObservedMachine} and {@link SessionModel} check that all nodes fire
  * timers and end sessions in the same slots.
  */
+@Tag("slow")
+@Tag("search")
 class TimersTest {
 
     private static final long SEEDS = 40;

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -23,6 +24,8 @@ import org.junit.jupiter.params.provider.CsvSource;
  * of the ballots and of the two proposers. Once the last election has started, the reduction drops a node's votes below
  * its promised ballot, so the test does not compare those votes.
  */
+@Tag("slow")
+@Tag("search")
 class ReductionTest {
 
     @ParameterizedTest
