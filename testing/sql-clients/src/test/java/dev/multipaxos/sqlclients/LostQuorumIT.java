@@ -61,7 +61,7 @@ class LostQuorumIT {
     private Throwable commitWithoutQuorum(String... properties) throws SQLException {
         Applications.emptyDatabase(cluster);
         String[] withDefaultTimeout = Stream.concat(
-                        Stream.of(properties), Stream.of("spring.datasource.hikari.jdbc-url=" + cluster.url()))
+                        Stream.of(properties), Stream.of(ProcessCluster.TIMEOUT_PROPERTY + "=10s"))
                 .toArray(String[]::new);
         try (ConfigurableApplicationContext application =
                 Applications.start(cluster, Applications.Jdbc.class, withDefaultTimeout)) {

@@ -12,33 +12,35 @@ import org.springframework.core.env.MapPropertySource;
 final class ProcessCluster implements Deployment {
     static final ProcessCluster SHARED = new ProcessCluster();
 
+    /** The application property that replaces {@link #TIMEOUT} in the pool. */
+    static final String TIMEOUT_PROPERTY = "cluster.timeout";
+
+    /** The driver's timeout, which outlasts a failover that waits for the members' long election timeout. */
+    private static final String TIMEOUT = "1m";
+
     private final MemberProcesses members = new MemberProcesses(Deployment.newDirectory("processes"));
 
     private ProcessCluster() {}
 
-    /** {@return a URL with the driver's default timeout} */
     String url() {
         return members.url();
-    }
-
-    /** {@return a URL whose timeout outlasts a failover that waits for the members' long election timeout} */
-    private String patientUrl() {
-        return url() + "?timeout=1m";
     }
 
     @Override
     public void connect(GenericApplicationContext application) {
         Map<String, Object> properties = Map.of(
                 "spring.datasource.url",
-                patientUrl(),
+                url(),
                 "spring.datasource.driver-class-name",
-                "dev.multipaxos.sql.SqlDriver");
+                "dev.multipaxos.sql.SqlDriver",
+                "spring.datasource.hikari.data-source-properties.timeout",
+                "${" + TIMEOUT_PROPERTY + ":" + TIMEOUT + "}");
         application.getEnvironment().getPropertySources().addLast(new MapPropertySource("cluster", properties));
     }
 
     @Override
     public DataSource dataSource(String settings) {
-        return new SqlDataSource(patientUrl() + (settings.isEmpty() ? "" : "&" + settings));
+        return new SqlDataSource(url() + "?timeout=" + TIMEOUT + (settings.isEmpty() ? "" : "&" + settings));
     }
 
     @Override
