@@ -2,6 +2,7 @@ package dev.multipaxos;
 
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.Names;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -178,6 +179,11 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
         @Override
         public String storeFullReason() {
             return function instanceof StoreReporter reporter ? reporter.storeFullReason() : "";
+        }
+
+        @Override
+        public List<String> storeBlockers() {
+            return function instanceof StoreReporter reporter ? reporter.storeBlockers() : List.of();
         }
     }
 }

@@ -114,7 +114,12 @@ public final class NodeHealth {
          */
         WORK_FAILED(false),
         /** A cursor of the change feed uses three quarters of its limit, or more: {@link NodeStatus.Log#cursors}. */
-        CURSOR_LAGGING(false);
+        CURSOR_LAGGING(false),
+        /**
+         * A long transaction or read blocks a store, such as the writers of the SQL database: {@link
+         * NodeStatus.Storage#storeBlockers}.
+         */
+        STORE_BLOCKED(false);
 
         private final boolean keepsFromWork;
 

@@ -146,6 +146,11 @@ public final class NodeStatus extends NodeStatusProperties {
         default String storeFullReason() {
             return "";
         }
+
+        /** {@return {@linkplain StoreReporter#storeBlockers what blocks} the stores; empty if nothing does} */
+        default List<String> storeBlockers() {
+            return List.of();
+        }
     }
 
     /** The node's pending requests and memory use. */
@@ -358,7 +363,8 @@ public final class NodeStatus extends NodeStatusProperties {
                         from.writing,
                         from.readsPastCache,
                         from.stores,
-                        from.storeFullReason),
+                        from.storeFullReason,
+                        from.storeBlockers),
                 new LoadValues(
                         from.pendingCalls,
                         from.pendingCallsMax,
@@ -485,6 +491,7 @@ public final class NodeStatus extends NodeStatusProperties {
                 .readsPastCache(storage().readsPastCache())
                 .stores(storage().stores())
                 .storeFullReason(storage().storeFullReason())
+                .storeBlockers(storage().storeBlockers())
                 .pendingCalls(load().pendingCalls())
                 .pendingCallsMax(load().pendingCallsMax())
                 .pendingBytes(load().pendingBytes())
@@ -713,7 +720,8 @@ public final class NodeStatus extends NodeStatusProperties {
             Duration writing,
             boolean readsPastCache,
             List<StoreStatus> stores,
-            String storeFullReason)
+            String storeFullReason,
+            List<String> storeBlockers)
             implements Storage {
         @Override
         public String toString() {
@@ -723,7 +731,8 @@ public final class NodeStatus extends NodeStatusProperties {
                     + (writing.toMillis() < SHOWN_MILLIS ? "" : ", writing for " + writing.toMillis() + " ms")
                     + (readsPastCache ? "" : ", reads only through the page cache")
                     + stores.stream().map(store -> ", " + store).collect(Collectors.joining())
-                    + (storeFullReason.isEmpty() ? "" : ", a store is full");
+                    + (storeFullReason.isEmpty() ? "" : ", a store is full")
+                    + (storeBlockers.isEmpty() ? "" : ", a store is blocked");
         }
     }
 

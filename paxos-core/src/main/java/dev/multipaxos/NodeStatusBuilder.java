@@ -47,6 +47,7 @@ public final class NodeStatusBuilder {
     boolean readsPastCache = true;
     List<StoreStatus> stores = List.of();
     String storeFullReason = "";
+    List<String> storeBlockers = List.of();
     int pendingCalls;
     int pendingCallsMax = Limits.defaults().pendingCalls();
     long pendingBytes;
@@ -236,6 +237,12 @@ public final class NodeStatusBuilder {
     /** Sets {@link NodeStatus.Storage#storeFullReason}. The default is empty. */
     public NodeStatusBuilder storeFullReason(String storeFullReason) {
         this.storeFullReason = Objects.requireNonNull(storeFullReason, "storeFullReason");
+        return this;
+    }
+
+    /** Sets {@link NodeStatus.Storage#storeBlockers}. The default is empty. */
+    public NodeStatusBuilder storeBlockers(List<String> storeBlockers) {
+        this.storeBlockers = List.copyOf(storeBlockers);
         return this;
     }
 

@@ -21,6 +21,13 @@ final class StoreDiagnosis {
             problems.add(new Problem(
                     Reason.STORE_FULL, fullReason, "The warning ends when the store accepts new data again"));
         }
+        for (String blocker : status.storage().storeBlockers()) {
+            problems.add(new Problem(
+                    Reason.STORE_BLOCKED,
+                    blocker,
+                    "Make the application end its transactions and close its results sooner. Stopping the client"
+                            + " process ends them too, and rolls back its open transactions"));
+        }
         boolean hasKey = !status.security().encryption().currentKey().isEmpty();
         for (StoreStatus store : status.storage().stores()) {
             DiskSpace disk = store.disk();

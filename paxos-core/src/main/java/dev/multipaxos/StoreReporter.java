@@ -1,6 +1,7 @@
 package dev.multipaxos;
 
 import java.nio.file.Path;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,5 +29,14 @@ public interface StoreReporter {
      */
     default String storeFullReason() {
         return "";
+    }
+
+    /**
+     * {@return the long transactions or reads that keep the store from writing or from freeing space; empty by default}
+     * Each text describes one cause, without the application's values. Health reports it as {@link
+     * NodeHealth.Reason#STORE_BLOCKED}.
+     */
+    default List<String> storeBlockers() {
+        return List.of();
     }
 }

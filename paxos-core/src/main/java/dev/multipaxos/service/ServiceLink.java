@@ -24,6 +24,15 @@ public interface ServiceLink<C, R> {
     /** {@return whether this node is the leader, as far as it knows} This is one volatile read. */
     boolean isLeader();
 
+    /**
+     * {@return a number that identifies the ballot with which this node leads; 0 if it does not lead} State that
+     * belongs to one term must be compared with this number, because the leadership can leave and return between two
+     * calls of {@link #isLeader}. This is one volatile read. The default serves a test double that leads only once.
+     */
+    default long term() {
+        return isLeader() ? 1 : 0;
+    }
+
     /** {@return whether the applied log records that every member supports feature level 8} */
     boolean isEnabled();
 

@@ -343,6 +343,11 @@ public final class GroupRuntime<C, R> {
         return assembly.leaderCalls().leader() == settings.node();
     }
 
+    /** Implements {@link dev.multipaxos.service.ServiceLink#term}. */
+    public long term() {
+        return isLeader() ? assembly.leadership().terms().token() : 0;
+    }
+
     /** Implements {@link dev.multipaxos.service.ServiceLink#commandBytesMax}. */
     public int commandBytesMax() {
         return Math.min(assembly.valueBytesMax(), settings.limits().valueBytes());

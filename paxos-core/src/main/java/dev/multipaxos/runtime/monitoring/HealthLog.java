@@ -46,8 +46,11 @@ public final class HealthLog {
     private static final Set<NodeHealth.Reason> SLOWDOWNS =
             Set.of(NodeHealth.Reason.MEMBERS_SLOW, NodeHealth.Reason.LINKS_SLOW, NodeHealth.Reason.BUSY);
 
-    private static final Set<NodeHealth.Reason> STORE_WARNINGS =
-            Set.of(NodeHealth.Reason.STORE_FULL, NodeHealth.Reason.STORE_DISK_LOW, NodeHealth.Reason.STORE_UNENCRYPTED);
+    private static final Set<NodeHealth.Reason> STORE_WARNINGS = Set.of(
+            NodeHealth.Reason.STORE_FULL,
+            NodeHealth.Reason.STORE_DISK_LOW,
+            NodeHealth.Reason.STORE_UNENCRYPTED,
+            NodeHealth.Reason.STORE_BLOCKED);
 
     private final String subject;
     private final String healthyState;

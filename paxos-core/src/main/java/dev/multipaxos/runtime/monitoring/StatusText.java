@@ -177,6 +177,7 @@ public final class StatusText {
                         fields.text("diskReason", storage.disk().reason())))
                 .stores(stores(fields, storage.stores()))
                 .storeFullReason(fields.text("storeFullReason", storage.storeFullReason()))
+                .storeBlockers(fields.texts("storeBlocker", storage.storeBlockers()))
                 .connected(fields.ids("connected", peers.connected()))
                 .roundTrips(nanos(fields, "roundTripNanos", peers.roundTrips()))
                 .lags(nanos(fields, "peerLagNanos", peers.lags()))

@@ -72,6 +72,12 @@ final class NodeServiceLink<C, R> implements ServiceLink<C, R> {
     }
 
     @Override
+    public long term() {
+        GroupRuntime<C, R> running = node;
+        return running == null ? 0 : running.term();
+    }
+
+    @Override
     public Duration callDeadline() {
         return callDeadline;
     }

@@ -78,11 +78,13 @@ public final class StoreMonitor {
         List<StoreStatus> stores = new ArrayList<>();
         List<Path> allDirectories = new ArrayList<>();
         String fullReason = "";
+        List<String> blockers = new ArrayList<>();
         for (List<StoreReporter> reporters : kinds) {
             try {
                 for (StoreReporter reporter : reporters) {
                     fullReason =
                             fullReason.isEmpty() ? reporter.storeFullReason().strip() : fullReason;
+                    blockers.addAll(List.copyOf(reporter.storeBlockers()));
                 }
                 List<Path> directories = directories(reporters);
                 allDirectories.addAll(directories);
@@ -94,7 +96,9 @@ public final class StoreMonitor {
                 logOnce("a StoreReporter has failed, so the status omits its store", e);
             }
         }
-        status.stores(stores.stream().distinct().toList()).storeFullReason(fullReason);
+        status.stores(stores.stream().distinct().toList())
+                .storeFullReason(fullReason)
+                .storeBlockers(blockers);
         measureIfDue(allDirectories);
     }
 

@@ -75,6 +75,7 @@ class StatusTextFormatTest {
                     new StoreStatus("/my data", new DiskSpace(DiskSpace.Level.LOW, 38, "below 39"), true),
                     new StoreStatus("", DiskSpace.PLENTY, false)))
             .storeFullReason("no space")
+            .storeBlockers(List.of("a long transaction"))
             .connected(List.of(4, 6))
             .roundTrips(Map.of(4, Duration.ofNanos(40), 6, Duration.ofNanos(41)))
             .lags(Map.of(4, Duration.ofNanos(42)))
@@ -141,6 +142,7 @@ class StatusTextFormatTest {
             store false\s
             storeDisk PLENTY 9223372036854775807\s
             storeFullReason no space
+            storeBlocker a long transaction
             connected 4,6
             roundTripNanos 4 40
             roundTripNanos 6 41

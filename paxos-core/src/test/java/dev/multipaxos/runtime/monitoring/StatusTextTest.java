@@ -89,6 +89,7 @@ class StatusTextTest {
                                     new StoreStatus("/my data", new DiskSpace(DiskSpace.Level.LOW, 7, "below 8"), true),
                                     new StoreStatus("", DiskSpace.PLENTY, false));
                         case "cursors" -> List.of(new CursorStatus("search index", 7, 800, 65_536, true));
+                        case "storeBlockers" -> List.of("a transaction holds the write lock");
                         case "workProblems" -> List.of("the leader work of Mailer has stopped");
                         default -> List.of(number, number + 1);
                     };
