@@ -59,7 +59,7 @@ final class Conversions {
             case REFUSED, READ_ONLY, DENIED, MIGRATED -> new SqlException.Refused(message);
             case UNEXPECTED_ROWS -> new SqlException.UnexpectedRows(message);
             case CONFLICT, LOCK_TIMEOUT -> new SqlException.Conflict(message);
-            case FAILED, TIMEOUT, CANCELLED, IDLE, TOO_LARGE, DISK_FULL, UNRECOGNIZED ->
+            case FAILED, TIMEOUT, CANCELLED, IDLE, TOO_LARGE, DISK_FULL, OVERLOADED, UNRECOGNIZED ->
                 new SqlException.Failed(message, cause);
         };
     }

@@ -16,7 +16,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -201,12 +200,10 @@ class AnomaliesTest {
         }
     }
 
-    /** No query here has led to a write before, so each transaction that has only read gives way. */
     @ParameterizedTest
     @MethodSource("schedules")
-    @Tag("slow")
-    void by_default_a_reader_that_gives_way_behaves_as_in_deferred_mode(Schedule schedule) throws SQLException {
-        assertThat(run(schedule, "", schedule.steps().length() % 3)).isEqualTo(schedule.deferred());
+    void by_default_a_transaction_behaves_as_in_immediate_mode(Schedule schedule) throws SQLException {
+        assertThat(run(schedule, "", schedule.steps().length() % 3)).isEqualTo(schedule.immediate());
     }
 
     /** Submits the steps in order, and waits for each unless its transaction has to wait for the write lock. */
@@ -225,11 +222,10 @@ class AnomaliesTest {
                 }
                 Caller caller = callers.get(index);
                 String sql = step.substring(2);
-                if (!lockQueue.contains(caller) && (mode.equals("immediate") || sql.matches("(UPD|INS|DEL).*"))) {
+                if (!lockQueue.contains(caller) && (!mode.equals("deferred") || sql.matches("(UPD|INS|DEL).*"))) {
                     lockQueue.add(caller);
                 }
-                // The comment makes each transaction's queries new to the leader.
-                caller.submit(sql.startsWith("SELECT") ? sql + " /* " + step.charAt(0) + schedule + " */" : sql);
+                caller.submit(sql);
                 if (!lockQueue.contains(caller)) {
                     caller.await();
                 }

@@ -31,6 +31,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -46,6 +47,7 @@ class DifferentialTest {
     private static final int SERIAL_TRANSACTIONS = 150;
     private static final int CONFLICT_SCHEMAS = 20;
     private static final int COMMITS_PER_STEP = 8;
+    private static final int RETURNING_COMMITS = 60;
 
     private final Queue<Observation> observations = new ConcurrentLinkedQueue<>();
     private final List<CompletableFuture<Void>> callers = new ArrayList<>();
@@ -143,8 +145,47 @@ class DifferentialTest {
                         .join();
             }
             check(trio);
+            assertThat(installedSnapshots).as("installed snapshots").hasPositiveValue();
         } catch (AssertionError | RuntimeException e) {
             throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
+        }
+    }
+
+    /**
+     * Moves the leadership away in the middle of each transaction, and back before its end. Nobody else calls the first
+     * leader meanwhile, so it may never see that it did not lead. Its copy of the transaction has then run as many
+     * steps as the copy on the other leader.
+     */
+    @Test
+    @Tag("slow")
+    void transactions_are_strictly_serializable_if_the_leadership_leaves_and_returns_at_once(@TempDir Path directory)
+            throws SQLException {
+        SplittableRandom random = new SplittableRandom(Long.getLong("sql.first", 1));
+        try (Trio trio = Trio.withStableLeader(directory)) {
+            commit(TransactionPlan.schema(random), trio);
+            trio.makeLeader(1);
+            while (commits.get() < RETURNING_COMMITS) {
+                TransactionPlan plan = TransactionPlan.random(ids.incrementAndGet(), random);
+                if (!plan.api().isInteractive() || !plan.writes()) {
+                    continue;
+                }
+                TransactionPlan split = plan.afterQueries(random);
+                int half = split.statements().size() / 2;
+                boolean givesWay = random.nextBoolean();
+                Observation seen = PlanRunner.run(split, trio.member(1), step -> {
+                    if (step == half && givesWay) {
+                        observations.add(PlanRunner.run(
+                                TransactionPlan.empty(ids.incrementAndGet()).afterQueries(random), trio.member(1)));
+                    }
+                    if (step == half || step == 2 * half) {
+                        trio.makeLeader(step == half ? 2 : 1);
+                    }
+                });
+                observations.add(seen);
+                commits.addAndGet(seen.isAcknowledged() ? 1 : 0);
+                trio.makeLeader(1);
+            }
+            check(trio);
         }
     }
 
@@ -217,6 +258,5 @@ class DifferentialTest {
                     .containsExactlyElementsOf(expected);
         }
         assertThat(divergences).isEmpty();
-        assertThat(installedSnapshots).as("installed snapshots").hasPositiveValue();
     }
 }

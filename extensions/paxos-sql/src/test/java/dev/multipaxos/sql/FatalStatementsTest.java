@@ -95,14 +95,24 @@ class FatalStatementsTest {
     /** SQLite recurses once for each wildcard, and would overflow the thread's stack. */
     @ParameterizedTest
     @ValueSource(strings = {"SELECT %s", "INSERT INTO t SELECT %s"})
-    void a_pattern_with_thousands_of_wildcards_is_refused(String sql) {
-        String text = "'" + "a".repeat(24_000) + "'";
+    void a_pattern_with_thousands_of_wildcards_runs_on_a_large_stack_or_is_refused(String sql) {
+        String text = "printf('%.*c', 24000, 'a')";
+        String computed = "replace(printf('%.*c', 20000, 'a'), 'a', ";
         execute(sql.formatted(text + " LIKE '" + "%a".repeat(2_000) + "'"));
+        execute(sql.formatted(text + " LIKE '" + "%a".repeat(20_000) + "'"));
+        execute(sql.formatted(text + " GLOB '" + "*a".repeat(20_000) + "'"));
 
-        assertThatThrownBy(() -> execute(sql.formatted(text + " LIKE '" + "%a".repeat(20_000) + "'")))
+        assertThatThrownBy(() -> execute(sql.formatted(text + " LIKE " + computed + "'%a')")))
                 .hasMessageContaining("pattern too complex");
-        assertThatThrownBy(() -> execute(sql.formatted(text + " GLOB '" + "*a".repeat(20_000) + "'")))
+        assertThatThrownBy(() -> execute(sql.formatted(text + " GLOB " + computed + "'*a')")))
                 .hasMessageContaining("pattern too complex");
+    }
+
+    @Test
+    void a_long_pattern_in_an_argument_matches_as_in_sqlite() {
+        String text = "a long text ".repeat(4_000);
+        member.update("INSERT INTO t SELECT ?1 WHERE ?1 GLOB ?2", text, text + "*");
+        assertThat(member.query("SELECT 1 FROM t WHERE v LIKE ?", "%" + text)).hasSize(1);
     }
 
     @Test

@@ -39,6 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -75,6 +76,7 @@ public final class LocalMember implements AutoCloseable {
     private volatile long slot;
     private volatile boolean readsCatchUp;
     private volatile boolean follows;
+    private final AtomicLong term = new AtomicLong(1);
     private volatile ClusterDisks disks = ClusterDisks.UNKNOWN;
     private volatile int commandBytesMax = 1 << 20;
     private volatile Function<Request, CompletableFuture<Reply>> proposer = this::propose;
@@ -216,6 +218,12 @@ public final class LocalMember implements AutoCloseable {
     /** Sets whether this member considers itself a follower. A follower cannot run transactions. */
     public void setFollows(boolean isFollower) {
         follows = isFollower;
+        beginTerm();
+    }
+
+    /** Begins a new term, as if the leadership had left and returned before anything could observe that. */
+    public void beginTerm() {
+        term.incrementAndGet();
     }
 
     /** Sets what the node reports about the members' free space. */
@@ -391,6 +399,11 @@ public final class LocalMember implements AutoCloseable {
         @Override
         public boolean isLeader() {
             return stopped == null && !follows;
+        }
+
+        @Override
+        public long term() {
+            return isLeader() ? term.get() : 0;
         }
 
         /** The test decides when to switch to format 2, so the member must not propose the upgrade itself. */

@@ -13,6 +13,7 @@ import dev.multipaxos.sql.sqlite.SqlFailure;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CancellationException;
+import java.util.function.IntConsumer;
 import org.sqlite.SQLiteException;
 
 /** Runs one generated transaction on a cluster, and records what its caller sees. */
@@ -27,13 +28,20 @@ final class PlanRunner {
     private final TransactionPlan plan;
     private final List<String> outcomes = new ArrayList<>();
     private End end = End.COMPLETE;
+    private IntConsumer beforeStep = step -> {};
 
     private PlanRunner(TransactionPlan plan) {
         this.plan = plan;
     }
 
     static Observation run(TransactionPlan plan, SqlDatabase member) {
+        return run(plan, member, step -> {});
+    }
+
+    /** Runs a plan, and calls a function with the index of each statement of a session, and before its end. */
+    static Observation run(TransactionPlan plan, SqlDatabase member, IntConsumer beforeStep) {
         PlanRunner runner = new PlanRunner(plan);
+        runner.beforeStep = beforeStep;
         return runner.observe(
                 plan.api() == Api.TRANSACT ? () -> runner.transact(member) : () -> runner.inSession(member.sessions()));
     }
@@ -145,21 +153,22 @@ final class PlanRunner {
     /** {@return whether the transaction has committed} */
     private boolean interact(Session session, List<Statement> statements) {
         session.setAutoCommit(false);
-        if (plan.api() == Api.DEFERRED && plan.id() % 2 == 0) {
-            // This is JDBC's default. Transactions that seem to share a thread move to snapshots without a delay.
+        if (plan.api() == Api.GIVING_WAY) {
             session.setMayUseSnapshot(true);
             session.setWaitingThread(SHARED_THREAD);
         } else {
             session.setDeferred(plan.api() == Api.DEFERRED);
         }
         session.setReadOnly(plan.api() == Api.READ_ONLY);
-        for (Statement statement : statements) {
+        for (int i = 0; i < statements.size(); i++) {
+            beforeStep.accept(i);
             try {
-                addAll(List.of(session.execute(statement, 0).toResult()));
+                addAll(List.of(session.execute(statements.get(i), 0).toResult()));
             } catch (SqlFailure e) {
                 survive(e);
             }
         }
+        beforeStep.accept(statements.size());
         if (plan.commits()) {
             session.commit();
         } else {

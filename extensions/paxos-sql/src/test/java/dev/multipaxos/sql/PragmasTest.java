@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Consistency;
+import dev.multipaxos.fixtures.Warnings;
 import dev.multipaxos.sql.JdbcCluster.Route;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.proto.SqlProto.Write;
@@ -17,8 +18,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
+import java.sql.SQLWarning;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Properties;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -76,18 +80,10 @@ class PragmasTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
-            trusted_schema = OFF     | Review the views
-            cell_size_check = ON     | integrity_check
-            locking_mode = EXCLUSIVE | BEGIN IMMEDIATE
-            encoding = 'UTF-16'      | UTF-8
-            count_changes = 1        | update count
-            wal_checkpoint(TRUNCATE) | take a backup
+            case_sensitive_like = ON | GLOB
             hard_heap_limit = 1000   | whole member
             max_page_count = 1000    | page_count
-            temp.user_version = 1    | only the database main
-            busy_timeout = soon      | milliseconds
             query_only = perhaps     | ON or OFF
-            integrity_chek           | no such pragma
             key = 'secret'           | no such pragma
             """)
     void a_pragma_whose_promise_would_not_hold_is_refused(String pragma, String advice) throws SQLException {
@@ -95,6 +91,46 @@ class PragmasTest {
             assertThat(assertState("0AS01", () -> update(connection, "PRAGMA " + pragma))
                             .getMessage())
                     .contains(advice);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            trusted_schema = OFF     | Review the views
+            cell_size_check = ON     | integrity_check
+            locking_mode = EXCLUSIVE | BEGIN IMMEDIATE
+            encoding = 'UTF-16'      | UTF-8
+            count_changes = 1        | update count
+            legacy_file_format = ON  | no longer writes
+            wal_checkpoint(TRUNCATE) | take a backup
+            main.wal_checkpoint=FULL | take a backup
+            temp.user_version = 1    | only the database main
+            busy_timeout = soon      | milliseconds
+            integrity_chek           | no such pragma
+            """)
+    void a_pragma_that_an_earlier_release_accepted_is_ignored_with_a_warning(String pragma, String advice)
+            throws SQLException {
+        try (Connection connection = cluster.connect(Route.REMOTE);
+                PreparedStatement statement = connection.prepareStatement("PRAGMA " + pragma)) {
+            statement.execute();
+            assertThat(statement.getWarnings().getMessage()).contains(pragma, "is ignored", advice);
+            assertThat(connection.getWarnings().getMessage()).contains(advice);
+            assertThat(query(connection, "PRAGMA user_version")).isEqualTo("0");
+        }
+        assertThat(cluster.leader().migrate(pragma, "PRAGMA " + pragma, WRITE)).isTrue();
+    }
+
+    @Test
+    void a_client_logs_each_ignored_pragma_once() {
+        try (SqlClient client = SqlClient.connect(cluster.addresses());
+                Warnings log = new Warnings()) {
+            SqlBatch batch =
+                    new SqlBatch().update("PRAGMA trusted_schema = OFF").update("PRAGMA wal_checkpoint(FULL)");
+            client.execute(batch);
+            client.execute(batch);
+            assertThat(log.lines())
+                    .filteredOn(line -> line.contains("is ignored"))
+                    .hasSize(2);
         }
     }
 
@@ -210,8 +246,16 @@ class PragmasTest {
             assertState("25006", () -> update(connection, WRITE));
         }
         properties.put("case_sensitive_like", "true");
-        assertThat(assertState("08001", () -> DriverManager.getConnection(cluster.url(""), properties))
-                        .getMessage())
-                .contains("GLOB");
+        properties.put("user_version", 3);
+        properties.put("trusted_schema", false);
+        properties.put("query_only", "perhaps");
+        try (Connection connection = DriverManager.getConnection(cluster.url(""), properties)) {
+            List<String> warnings = new ArrayList<>();
+            for (SQLWarning warning = connection.getWarnings(); warning != null; warning = warning.getNextWarning()) {
+                warnings.add(warning.getMessage());
+            }
+            assertThat(String.join("\n", warnings)).contains("GLOB", "in a migration", "Review the views", "ON or OFF");
+            assertThat(query(connection, "PRAGMA user_version")).isEqualTo("0");
+        }
     }
 }

@@ -15,6 +15,8 @@ final class RandomFaults {
     /** The kinds of fault. */
     enum Fault {
         LEADERSHIP_TRANSFER,
+        /** The leadership leaves, and returns at once. */
+        LEADERSHIP_RETURN,
         /** The member is cut off from the others. This has no effect on a cluster that uses TCP. */
         PARTITION,
         POWER_LOSS,
@@ -49,6 +51,11 @@ final class RandomFaults {
         int id = random.nextInt(4) == 0 ? 1 + random.nextInt(3) : trio.awaitLeader();
         switch (fault) {
             case LEADERSHIP_TRANSFER -> attempt(trio.member(id).node().transferLeadership(next(id)));
+            case LEADERSHIP_RETURN -> {
+                int leader = trio.awaitLeader();
+                trio.makeLeader(next(leader));
+                trio.makeLeader(leader);
+            }
             case PARTITION -> {
                 trio.network().cut(id, next(id));
                 trio.network().cut(id, next(next(id)));

@@ -22,6 +22,8 @@ record TransactionPlan(
         TRANSACT,
         IMMEDIATE,
         DEFERRED,
+        /** JDBC's default. All such transactions seem to share a thread, so one that has only read gives way at once. */
+        GIVING_WAY,
         READ_ONLY,
         /** The statements run in one round trip. A failure undoes all of them. */
         BATCH,
@@ -66,7 +68,7 @@ record TransactionPlan(
         int savepoints = 0;
         for (int i = random.nextInt(api.isInteractive() ? 7 : 3); i >= 0; i--) {
             int choice = writes ? random.nextInt(20) : 0;
-            if (choice < 5 || (api == Api.DEFERRED && statements.isEmpty())) {
+            if (choice < 5 || ((api == Api.DEFERRED || api == Api.GIVING_WAY) && statements.isEmpty())) {
                 statements.add(sql.query());
             } else if (choice < 7) {
                 statements.add("SAVEPOINT s" + savepoints++);
@@ -91,6 +93,14 @@ record TransactionPlan(
                 hasSettings && random.nextInt(6) == 0,
                 !api.isInteractive() || random.nextInt(10) > 0,
                 statements);
+    }
+
+    /** {@return this transaction in JDBC's default mode, after as many queries as it has statements} */
+    TransactionPlan afterQueries(SplittableRandom random) {
+        List<String> all = new ArrayList<>();
+        statements.forEach(statement -> all.add(new RandomSql(random).query()));
+        all.addAll(statements);
+        return new TransactionPlan(id, Api.GIVING_WAY, foreignKeys, recursiveTriggers, commits, all);
     }
 
     private static String append(long id) {

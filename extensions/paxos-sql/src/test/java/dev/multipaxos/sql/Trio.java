@@ -150,6 +150,17 @@ final class Trio implements AutoCloseable {
         });
     }
 
+    /** Makes a member the leader, without any delay if the first transfer succeeds. */
+    void makeLeader(int id) {
+        while (!member(id).node().status().isLeader()) {
+            try {
+                member(id).node().transferLeadership(id).join();
+            } catch (CompletionException e) {
+                assertThat(e).hasCauseInstanceOf(PaxosException.Unavailable.class);
+            }
+        }
+    }
+
     void stop(int id) {
         member(id).close();
     }

@@ -139,13 +139,12 @@ class WriteLockTest {
     }
 
     @Test
-    void an_idle_reader_that_was_expected_to_write_continues_on_a_snapshot_after_the_idle_timeout() {
+    void an_idle_reader_continues_on_a_snapshot_after_the_idle_timeout() {
         try (SqlDatabase database = start(builder -> builder.idleLockTimeout(Duration.ofMillis(100)));
                 Session idle = transaction(database);
                 Session other = database.sessions().open()) {
             idle.setMayUseSnapshot(true);
             idle.setWaitingThread(new Thread("another"));
-            run(idle, "SELECT n FROM t");
             run(idle, "INSERT INTO t VALUES(1)");
             idle.commit();
             run(idle, "SELECT n FROM t");

@@ -42,12 +42,6 @@ final class Workload {
     }
 
     private Outcome run(Deployment deployment) throws InterruptedException {
-        // A transaction keeps the write lock through a long stall only once its first query has led to a write.
-        for (int i = 0; i < THREADS; i++) {
-            int number = started.incrementAndGet();
-            operation.accept(number);
-            acknowledged.add(number);
-        }
         List<Thread> threads =
                 Stream.generate(() -> new Thread(this::work)).limit(THREADS).toList();
         threads.forEach(Thread::start);

@@ -4,15 +4,14 @@ import dev.multipaxos.sql.proto.SqlProto.Cell;
 import dev.multipaxos.sql.proto.SqlProto.Row;
 import dev.multipaxos.sql.sqlite.Cells;
 import dev.multipaxos.sql.sqlite.StatementCache;
+import dev.multipaxos.sql.text.NestingDepth;
 import dev.multipaxos.sql.text.ParsedStatement;
 import dev.multipaxos.sql.text.SqlText;
 import dev.multipaxos.sql.text.Volatility;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The rows of {@code sqlite_schema} at one moment, with the facts that decide how transactions are executed. */
@@ -54,7 +53,7 @@ final class Catalog {
     private final boolean countsChanges;
     private @Nullable Boolean hasFailClause;
     private @Nullable Boolean isVolatile;
-    private @Nullable Set<String> volatileViews;
+    private @Nullable NestingDepth nesting;
 
     Catalog(StatementCache statements) throws SQLException {
         for (Row row :
@@ -87,6 +86,16 @@ final class Catalog {
     boolean hasTable(String name) {
         return entries.stream()
                 .anyMatch(entry -> entry.type().equals("table") && entry.name().equalsIgnoreCase(name));
+    }
+
+    NestingDepth nesting() {
+        if (nesting == null) {
+            nesting = new NestingDepth(entries.stream()
+                    .map(entry -> new NestingDepth.Definition(
+                            entry.type(), entry.table(), Objects.requireNonNullElse(entry.sql(), "")))
+                    .toList());
+        }
+        return nesting;
     }
 
     boolean hasSequences() {
@@ -135,25 +144,5 @@ final class Catalog {
                     .anyMatch(Volatility::isNamedIn);
         }
         return isVolatile;
-    }
-
-    /** {@return the folded names of the views that may be volatile, also through other views} */
-    Set<String> volatileViews() {
-        if (volatileViews == null) {
-            Set<String> found = new HashSet<>();
-            for (int before = -1; before < found.size(); ) {
-                before = found.size();
-                for (Entry entry : entries) {
-                    if (entry.type().equals("view")
-                            && (found.stream().anyMatch(entry::mentions)
-                                    || SqlText.statements(Objects.requireNonNull(entry.sql())).stream()
-                                            .anyMatch(Volatility::isNamedIn))) {
-                        found.add(SqlText.folded(entry.name()));
-                    }
-                }
-            }
-            volatileViews = Set.copyOf(found);
-        }
-        return volatileViews;
     }
 }

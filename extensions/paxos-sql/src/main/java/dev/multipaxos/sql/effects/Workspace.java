@@ -5,17 +5,18 @@ import dev.multipaxos.sql.proto.SqlProto.Receipt;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Row;
 import dev.multipaxos.sql.proto.SqlProto.Settings;
+import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.sqlite.Cells;
 import dev.multipaxos.sql.sqlite.Connections;
-import dev.multipaxos.sql.sqlite.SaferFunctions;
+import dev.multipaxos.sql.sqlite.LargeStack;
 import dev.multipaxos.sql.sqlite.SqlLimits;
 import dev.multipaxos.sql.sqlite.StatementCache;
+import dev.multipaxos.sql.text.NestingDepth;
 import dev.multipaxos.sql.text.ParsedStatement;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.ProgressHandler;
@@ -53,7 +54,7 @@ public final class Workspace implements AutoCloseable {
             statements = new StatementCache(connection);
             tracker = new ChangeTracker(statements);
             functions = new RepeatableFunctions(connection, System::currentTimeMillis);
-            SaferFunctions.limitPatterns((SQLiteConnection) connection);
+            LargeStack.limitPatterns((SQLiteConnection) connection);
             ((SQLiteConnection) connection).setLimit(SQLiteLimits.SQLITE_LIMIT_LENGTH, SqlLimits.VALUE_BYTES);
             ProgressHandler.setHandler(connection, INSTRUCTIONS, new ProgressHandler() {
                 @Override
@@ -127,9 +128,17 @@ public final class Workspace implements AutoCloseable {
         return programs.isVolatile(statement.text(), parameters, settings);
     }
 
-    /** {@return the names of the views that may be volatile, in lower case} */
-    public Set<String> volatileViews() throws SQLException {
-        return catalog().volatileViews();
+    /**
+     * Runs work that compiles or executes a statement, on a stack that is large enough for the statement.
+     *
+     * @throws dev.multipaxos.sql.sqlite.SqlFailure if the statement nests too deeply
+     */
+    public <T> T onStackFor(Statement statement, ParsedStatement parsed, LargeStack.Work<T> work) throws SQLException {
+        // Every member repeats a schema change on its apply thread.
+        int limit = parsed.kind().changesSchema() ? NestingDepth.ORDINARY_LEVELS_MAX : NestingDepth.LEVELS_MAX;
+        return LargeStack.isNeeded(statement, catalog().nesting().check(parsed.text(), limit))
+                ? LargeStack.run((SQLiteConnection) statements.connection(), work)
+                : work.run();
     }
 
     /** {@return whether SQLite may have chosen a rowid at random in the last statement that changed rows} */

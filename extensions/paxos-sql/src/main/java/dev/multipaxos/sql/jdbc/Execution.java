@@ -12,7 +12,6 @@ import java.sql.BatchUpdateException;
 import java.sql.SQLException;
 import java.sql.SQLTimeoutException;
 import java.sql.SQLTransientConnectionException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -24,7 +23,7 @@ final class Execution {
     record Call(Script script, List<Cell> arguments) {}
 
     private final JdbcConnection connection;
-    private final Statement owner;
+    private final JdbcStatement owner;
     private final KeyRequest keys;
     private final long timeoutMillis;
     private final List<Script.Part> parts = new ArrayList<>(1);
@@ -32,7 +31,7 @@ final class Execution {
     private boolean discardsRows;
     private String lastSql = ""; // the SQL to send for the last element of parts
 
-    Execution(JdbcConnection connection, Statement owner, KeyRequest keys, int timeoutSeconds) {
+    Execution(JdbcConnection connection, JdbcStatement owner, KeyRequest keys, int timeoutSeconds) {
         this.connection = connection;
         this.owner = owner;
         this.keys = keys;
@@ -93,6 +92,8 @@ final class Execution {
             }
             if (part.kind() == ParsedStatement.Kind.SETTING && parts.isEmpty()) {
                 warnIfIneffective(ParsedStatement.of(part.sql()));
+            } else if (!part.warning().isEmpty()) {
+                warn(part.warning());
             }
             parts.add(part);
             requests.add(SqlProto.Statement.newBuilder()
@@ -111,11 +112,15 @@ final class Execution {
         if (pragma.name().equals(Pragmas.FOREIGN_KEYS)
                 && !pragma.value().isEmpty()
                 && connection.session().local(session -> !session.isAutoCommit() || session.isInTransaction())) {
-            connection.warn(
-                    "01S02",
-                    "PRAGMA foreign_keys has no effect in a transaction: run it in auto-commit mode, or use the setting"
-                            + " foreignKeys");
+            warn("PRAGMA foreign_keys has no effect in a transaction: run it in auto-commit mode, or use the setting"
+                    + " foreignKeys");
         }
+    }
+
+    /** Frameworks ask either the statement or its connection, so both get the warning. */
+    private void warn(String message) {
+        owner.warn(message);
+        connection.warn("01S02", message);
     }
 
     private List<Outcome> send(int fetchSize) throws SQLException {

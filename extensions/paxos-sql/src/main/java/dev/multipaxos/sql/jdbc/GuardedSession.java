@@ -70,7 +70,7 @@ final class GuardedSession {
             throws SQLException {
         Thread waiting = Thread.currentThread();
         try {
-            return TimedCalls.run(timeoutMillis, () -> locked(owner, waiting, call));
+            return TimedCalls.run(timeoutMillis, () -> locked(owner, waiting, timeoutMillis, call));
         } catch (ClosedException e) {
             throw closedError();
         } catch (SqlFailure e) {
@@ -84,7 +84,8 @@ final class GuardedSession {
         }
     }
 
-    private <T extends @Nullable Object> T locked(Object owner, Thread waiting, Function<Session, T> call) {
+    private <T extends @Nullable Object> T locked(
+            Object owner, Thread waiting, int timeoutMillis, Function<Session, T> call) {
         lock.lock();
         try {
             if (closed.get()) {
@@ -92,6 +93,7 @@ final class GuardedSession {
             }
             setRunning(owner);
             session.setWaitingThread(waiting);
+            session.setCallTimeoutMillis(timeoutMillis);
             return RetryTimer.asOneCall(() -> call.apply(session));
         } finally {
             setRunning(null);

@@ -70,6 +70,10 @@ public final class JdbcConnection extends JdbcWrapper implements Connection {
         for (String name : settings.unknownProperties()) {
             connection.warn("01S00", "the property '" + name + "' is not a setting of this driver, and is ignored");
         }
+        settings.ignoredPragmas().forEach((name, warning) -> {
+            connection.warn("01S00", warning);
+            sessions.logIgnored(name, warning);
+        });
         return connection;
     }
 

@@ -4,8 +4,6 @@ import dev.multipaxos.Consistency;
 import dev.multipaxos.sql.proto.SqlProto;
 import dev.multipaxos.sql.session.Session;
 import dev.multipaxos.sql.session.Sessions;
-import dev.multipaxos.sql.sqlite.SqlFailure;
-import dev.multipaxos.sql.text.ParsedStatement;
 import dev.multipaxos.sql.text.Pragmas;
 import dev.multipaxos.transport.netty.PaxosClient;
 import dev.multipaxos.transport.netty.Tls;
@@ -68,7 +66,7 @@ public final class JdbcSettings {
     private final List<String> servers;
     private final Map<String, String> values;
     private final List<String> unknownProperties;
-    private final List<ParsedStatement> pragmas;
+    private final PragmaProperties pragmas;
     private final String shownUrl;
     private final TransactionMode transactionMode;
     private final Consistency consistency;
@@ -94,11 +92,7 @@ public final class JdbcSettings {
                 values.putIfAbsent(name, value.toString());
             }
         }
-        try {
-            pragmas = PragmaProperties.parse(properties, values.keySet());
-        } catch (SqlFailure e) {
-            throw invalid("a property sets a pragma of SQLite, but " + e.getMessage());
-        }
+        pragmas = PragmaProperties.of(properties, values.keySet());
         unknownProperties = properties.stringPropertyNames().stream()
                 .filter(name -> !known.contains(name) && !IGNORED.contains(name) && !Pragmas.isKnown(name))
                 .sorted()
@@ -308,7 +302,7 @@ public final class JdbcSettings {
         if (recursiveTriggers) {
             execute(session, "PRAGMA recursive_triggers = ON");
         }
-        pragmas.forEach(pragma -> execute(session, "PRAGMA " + pragma.name() + " = " + pragma.value()));
+        pragmas.honoured().forEach(pragma -> execute(session, "PRAGMA " + pragma.name() + " = " + pragma.value()));
         return session;
     }
 
@@ -319,6 +313,11 @@ public final class JdbcSettings {
 
     DateCodec dates() {
         return dates;
+    }
+
+    /** {@return the warning about each pragma among the properties that has no effect, by the pragma's name} */
+    Map<String, String> ignoredPragmas() {
+        return pragmas.ignored();
     }
 
     List<String> unknownProperties() {

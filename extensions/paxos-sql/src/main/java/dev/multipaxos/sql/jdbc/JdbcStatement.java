@@ -47,6 +47,15 @@ class JdbcStatement extends JdbcWrapper implements Statement {
         return new Execution.Call(script, Collections.nCopies(script.parameters(), Cells.NULL));
     }
 
+    final void warn(String message) {
+        SQLWarning warning = new SQLWarning(message, "01S02");
+        if (warnings == null) {
+            warnings = warning;
+        } else {
+            warnings.setNextWarning(warning);
+        }
+    }
+
     private Execution begin(KeyRequest keys) throws SQLException {
         checkOpen();
         closeResultSets();
@@ -326,7 +335,7 @@ class JdbcStatement extends JdbcWrapper implements Statement {
         checkOpen();
         SqlErrors.checkNotNegative("maximum field size", bytes);
         if (bytes > 0) {
-            warnings = new SQLWarning("the maximum field size is ignored: values are never truncated", "01S02");
+            warn("the maximum field size is ignored: values are never truncated");
         }
     }
 

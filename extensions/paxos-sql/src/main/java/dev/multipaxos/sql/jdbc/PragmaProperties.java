@@ -10,8 +10,13 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Interprets the connection properties that have the name of a pragma, as users of sqlite-jdbc pass them. */
-final class PragmaProperties {
+/**
+ * The connection properties that have the name of a pragma, as users of sqlite-jdbc pass them. None is refused.
+ *
+ * @param honoured the pragmas that change a connection; none of them needs the cluster
+ * @param ignored the warning about each property that cannot be honoured, by its name
+ */
+record PragmaProperties(List<ParsedStatement> honoured, Map<String, String> ignored) {
     /** The driver's settings that take precedence over the property of a pragma. */
     private static final Map<String, String> SETTINGS = Map.of(
             "busy_timeout", "lockTimeout",
@@ -19,29 +24,34 @@ final class PragmaProperties {
             "legacy_alter_table", "legacyAlterTable",
             "recursive_triggers", "recursiveTriggers");
 
-    private PragmaProperties() {}
-
     /**
-     * Checks the pragmas, and returns those that change a connection. None of them needs the cluster.
+     * Classifies the properties.
      *
      * @param settings the names of the driver's settings that have a value
-     * @throws SqlFailure if a pragma cannot be honoured
      */
-    static List<ParsedStatement> parse(Properties properties, Set<String> settings) {
+    static PragmaProperties of(Properties properties, Set<String> settings) {
         Map<String, Object> values = new TreeMap<>();
         properties.stringPropertyNames().forEach(name -> values.put(name, properties.getProperty(name)));
         properties.forEach((name, value) -> values.put(name.toString(), value)); // Pools also pass numbers and flags.
         values.keySet().removeIf(name -> !Pragmas.isKnown(name) || settings.contains(SETTINGS.get(name)));
-        List<ParsedStatement> pragmas = new ArrayList<>();
+        List<ParsedStatement> honoured = new ArrayList<>();
+        Map<String, String> ignored = new TreeMap<>();
         values.forEach((name, value) -> {
-            String unquoted = value.toString().replace("'", "");
-            ParsedStatement pragma = ParsedStatement.of("PRAGMA " + name + " = '" + unquoted + "'");
-            if (pragma.kind().writes()) {
-                throw SqlFailure.refused(name + " changes the database: set it in a migration instead");
-            } else if (!pragma.value().isEmpty()) {
-                pragmas.add(pragma);
+            String problem;
+            try {
+                ParsedStatement pragma = ParsedStatement.of(
+                        "PRAGMA " + name + " = '" + value.toString().replace("'", "") + "'");
+                problem = pragma.kind().writes() ? "it changes the database: set it in a migration" : pragma.warning();
+                if (problem.isEmpty() && !pragma.value().isEmpty()) {
+                    honoured.add(pragma);
+                }
+            } catch (SqlFailure e) {
+                problem = String.valueOf(e.getMessage());
+            }
+            if (!problem.isEmpty()) {
+                ignored.put(name, "the property '" + name + "' has no effect: " + problem);
             }
         });
-        return List.copyOf(pragmas);
+        return new PragmaProperties(honoured, ignored);
     }
 }

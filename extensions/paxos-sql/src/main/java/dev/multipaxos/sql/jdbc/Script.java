@@ -34,8 +34,10 @@ record Script(List<Part> parts, int parameters) {
      *
      * @param table the table of an INSERT; otherwise empty
      * @param returningOffset where a RETURNING clause can be inserted; -1 if the statement already has such a clause
+     * @param warning why the statement is ignored; otherwise empty
      */
-    record Part(String sql, ParsedStatement.Kind kind, int parameters, String table, int returningOffset) {
+    record Part(
+            String sql, ParsedStatement.Kind kind, int parameters, String table, int returningOffset, String warning) {
         boolean hasReturning() {
             return returningOffset < 0;
         }
@@ -74,15 +76,17 @@ record Script(List<Part> parts, int parameters) {
         try {
             new HeapBudget().checkStatement(sql);
             for (SqlText statement : SqlText.statements(sql)) {
-                ParsedStatement.Kind kind = ParsedStatement.of(statement).kind();
+                ParsedStatement parsed = ParsedStatement.of(statement);
+                ParsedStatement.Kind kind = parsed.kind();
                 Part part = kind.changesRows()
                         ? new Part(
                                 statement.text(),
                                 kind,
                                 countParameters(statement),
                                 table(statement),
-                                returningOffset(statement, kind))
-                        : new Part(statement.text(), kind, countParameters(statement), "", 0);
+                                returningOffset(statement, kind),
+                                "")
+                        : new Part(statement.text(), kind, countParameters(statement), "", 0, parsed.warning());
                 parts.add(part);
                 parameters += part.parameters();
                 if (parameters > MAX_PARAMETERS) {

@@ -59,6 +59,7 @@ public final class SqlErrors {
             case CANCELLED -> "57014";
             case READ_ONLY -> "25006";
             case TOO_LARGE -> "54000";
+            case OVERLOADED -> "53000";
             case DISK_FULL -> "53100";
             case DENIED -> "42501";
             default -> failedState(failure, code);
@@ -113,7 +114,7 @@ public final class SqlErrors {
         } else if (isDenied(failure)) {
             return create(message, "42501", 0, failure);
         } else if (failure instanceof PaxosException.Overloaded) {
-            return new SQLTransientException(message, "53000", failure);
+            return create(message, "53000", 0, failure);
         } else if (failure instanceof PaxosException.DiskFull) {
             return create(
                     SQLiteErrorCode.SQLITE_FULL + " (" + message + ")",
@@ -165,9 +166,11 @@ public final class SqlErrors {
             case "40" -> new SQLTransactionRollbackException(message, state, code, cause);
             case "42" -> new SQLSyntaxErrorException(message, state, code, cause);
             default ->
-                state.equals("HYT00")
-                        ? new SQLTimeoutException(message, state, code, cause)
-                        : new SQLException(message, state, code, cause);
+                switch (state) {
+                    case "53000" -> new SQLTransientException(message, state, code, cause);
+                    case "HYT00" -> new SQLTimeoutException(message, state, code, cause);
+                    default -> new SQLException(message, state, code, cause);
+                };
         };
     }
 

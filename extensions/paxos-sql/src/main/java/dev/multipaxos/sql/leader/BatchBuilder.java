@@ -62,7 +62,7 @@ final class BatchBuilder {
 
     private @Nullable Workspace workspace;
     private @Nullable OpenBatch batch;
-    private @Nullable Holder holder;
+    private volatile @Nullable Holder holder;
 
     /**
      * Creates a builder.
@@ -132,18 +132,14 @@ final class BatchBuilder {
             step.respond(Step.LOST);
             return;
         }
-        boolean continues = known != null
-                && known.number() == write.getTransaction()
+        if (known != null
                 && known.pending == null
-                && known.completedSteps == write.getStep();
-        if (known != null && continues && write.getEnd() != Write.End.ABANDON) {
+                && known.isContinuedBy(step)
+                && write.getEnd() != Write.End.ABANDON) {
             known.pending = step;
-            snapshots.observe(known, step);
+            known.observe(step);
             return;
         } else if (known != null) {
-            if (known.equals(holding())) {
-                snapshots.onRelease(known);
-            }
             abort(known, Step.LOST);
         }
         if (write.getEnd() == Write.End.ABANDON) {
@@ -151,10 +147,7 @@ final class BatchBuilder {
         } else if (write.getStep() == 0) {
             Transaction added = new Transaction(step);
             queue.add(added);
-            snapshots.observe(added, step);
-            if (holder != null) {
-                snapshots.moveIfOverdue(added, holder.transaction(), System.nanoTime());
-            }
+            checkWait(added, true, System.nanoTime());
         } else {
             step.respond(queue.responseToUnknown(write));
         }
@@ -169,20 +162,47 @@ final class BatchBuilder {
         }
     }
 
-    private @Nullable Transaction holding() {
-        return holder == null ? null : holder.transaction();
+    /** {@return the transaction that holds the lock; null if there is none} Any thread may call this. */
+    @Nullable
+    Transaction holding() {
+        Holder current = holder;
+        return current == null ? null : current.transaction();
     }
 
     /**
-     * Ends the waits for the lock that have lasted too long. A transaction that can read a snapshot does so instead.
+     * Ends the waits for the lock that have lasted too long, and releases idle snapshots.
      *
-     * @param canUpgrade see {@link LockQueue#expire}
+     * @param canUpgrade see {@link LockQueue#failure}
      */
-    void expire(boolean canUpgrade) {
+    void expire(boolean canUpgrade, long term) {
         long nowNanos = System.nanoTime();
-        queue.waiting().forEach(waiter -> snapshots.moveIfOverdue(waiter, holding(), nowNanos));
-        queue.expire(canUpgrade, nowNanos);
-        snapshots.expire(holding());
+        queue.waiting().forEach(waiter -> checkWait(waiter, canUpgrade, nowNanos));
+        snapshots.expire(holding(), term);
+    }
+
+    /** Fails a wait that is over, unless a transaction that has only read can move to a snapshot instead. */
+    private void checkWait(Transaction waiter, boolean canUpgrade, long nowNanos) {
+        Step step = waiter.pending;
+        if (step == null || waiter.wasSuspended) {
+            return;
+        }
+        Transaction next = queue.next();
+        Transaction blocker = holder == null && next != null && next.wasSuspended ? next : holding();
+        if (blocker != null) {
+            blocker.hasBlockedOthers = true;
+        }
+        long waitedMillis = TimeUnit.NANOSECONDS.toMillis(nowNanos - step.waitingSinceNanos);
+        long patienceMillis = step.write.getPatienceMillis();
+        SqlFailure failure = queue.failure(step, waitedMillis, canUpgrade);
+        boolean isOverdue = failure != null || (patienceMillis > 0 && waitedMillis > patienceMillis);
+        boolean mustEnd = isOverdue || (blocker != null && blocker.sharesThreadWith(waiter));
+        if (mustEnd && !step.isCancelled() && snapshots.endWait(waiter, blocker)) {
+            if (isOverdue && waiter.pending != null) {
+                queue.preferWriters(nowNanos);
+            }
+        } else if (failure != null) {
+            queue.end(waiter, failure.rolledBack().toResponse());
+        }
     }
 
     /**
@@ -250,15 +270,18 @@ final class BatchBuilder {
     }
 
     /** Takes the lock from a holder that is between two steps and delays others, and returns whether it did. */
-    private boolean evict(Holder current, long idleNanos) {
+    private boolean evict(Holder current, long idleNanos) throws SQLException {
         Transaction transaction = current.transaction();
         boolean isAwaited = queue.next() != null;
         Duration limit = isAwaited ? timeouts.idle() : timeouts.idleAlone();
         boolean timedOut = idleNanos > limit.toNanos();
-        if (snapshots.moveIfInTheWay(transaction, timedOut)) {
-            release(current);
+        if (timedOut && isAwaited) {
+            snapshots.requestMove(transaction);
+        }
+        if (snapshots.prepareMove(transaction)) {
+            suspend(current);
             return true;
-        } else if (!timedOut || snapshots.isOpeningFor(transaction)) {
+        } else if (!timedOut || (isAwaited && snapshots.awaitsSnapshot(transaction))) {
             return false;
         }
         // LOST lets the caller replay the transaction later, and continue if the results are still the same.
@@ -292,7 +315,6 @@ final class BatchBuilder {
         }
         if (batch == null) {
             batch = new OpenBatch(workspace, directory, limits, transaction);
-            snapshots.setVolatileViews(workspace.volatileViews());
         }
         OpenBatch open = batch;
         Write first = transaction.first;
@@ -315,6 +337,7 @@ final class BatchBuilder {
                                     .build());
             return;
         }
+        boolean shares = !open.finished.isEmpty();
         Holder current = new Holder(
                 transaction,
                 new StepRunner(
@@ -324,22 +347,25 @@ final class BatchBuilder {
                                 open.log,
                                 first.getSettings(),
                                 first.hasMigration() ? first.getMigration() : null),
-                        !open.finished.isEmpty(),
+                        shares,
                         () -> {
                             whileBusy.run();
-                            return preempted.getAsBoolean() || open.isOverdue();
+                            return preempted.getAsBoolean()
+                                    || open.isOverdue()
+                                    || (!shares && snapshots.prepareMove(transaction));
                         },
                         timeouts,
                         () -> directory.toFile().getUsableSpace()),
                 new DiskGuard(disks, new DatabaseSize(workspace, file)));
-        transaction.drawn.rewind(current.runner().shares());
+        transaction.drawn.rewind(shares);
         workspace.drawFrom(transaction.drawn);
         queue.grant();
+        if (!transaction.wasSuspended) {
+            transaction.grantedNanos = System.nanoTime();
+        }
         holder = current;
         if (transaction.wasSuspended) {
             resume(current);
-        } else {
-            transaction.grantedNanos = System.nanoTime();
         }
         transaction.lastActiveNanos = System.nanoTime();
     }
@@ -394,7 +420,6 @@ final class BatchBuilder {
     /** Ends the holder if the disks lack space. The failure gets no receipt, because that would take space too. */
     private boolean refuses(Holder current, @Nullable SqlFailure lackOfSpace) {
         if (lackOfSpace != null) {
-            snapshots.onRelease(current.transaction());
             abort(current.transaction(), lackOfSpace.toResponse());
         }
         return lackOfSpace != null;
@@ -480,7 +505,6 @@ final class BatchBuilder {
         } else {
             open.add(current.transaction(), step, response.build());
         }
-        snapshots.onRelease(current.transaction());
         queue.finished(current.transaction());
         holder = null;
     }
@@ -544,14 +568,17 @@ final class BatchBuilder {
         }
     }
 
-    /** Ends all transactions, except for readers that have a snapshot, and a holder whose snapshot is being opened. */
-    void onDeposed() {
+    /**
+     * Ends all transactions, except for readers that have a snapshot, and a holder whose snapshot is being opened.
+     *
+     * @param term the term that has followed; 0 if this member does not lead
+     */
+    void onTermEnded(long term) {
         if (holder == null || holder.runner().shares() || !snapshots.awaitsSnapshot(holder.transaction())) {
             discard();
         }
         queue.clear();
-        snapshots.onDeposed();
-        snapshots.expire(holding());
+        snapshots.expire(holding(), term);
     }
 
     /** Drops the open batch and closes the connection. The batch's callers get LOST, and resend their transactions. */

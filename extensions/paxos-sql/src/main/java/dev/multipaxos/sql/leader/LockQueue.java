@@ -12,7 +12,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,11 +45,6 @@ final class LockQueue {
 
     List<Transaction> waiting() {
         return List.copyOf(waiting);
-    }
-
-    /** {@return whether the thread that last used the holder of the lock is now waiting for the lock} */
-    boolean hasThreadOf(Transaction holder) {
-        return waiting.stream().anyMatch(holder::sharesThreadWith);
     }
 
     void add(Transaction transaction) {
@@ -114,39 +108,36 @@ final class LockQueue {
     }
 
     /**
-     * Ends the waits that are cancelled or have timed out.
+     * Puts the transactions that need the lock before those that could read a snapshot, and starts their timeouts
+     * again. They would otherwise fail because of the time that they have spent behind a reader.
+     */
+    void preferWriters(long nowNanos) {
+        List<Transaction> readers =
+                waiting.stream().filter(Transaction::canLeaveQueue).toList();
+        waiting.removeIf(Transaction::canLeaveQueue);
+        for (Transaction writer : waiting) {
+            if (writer.pending != null) {
+                writer.pending.waitingSinceNanos = nowNanos;
+            }
+        }
+        waiting.addAll(readers);
+    }
+
+    /**
+     * {@return why a step can wait for the lock no longer; null if it can}
      *
      * @param canUpgrade false if a member runs an earlier version, so that the cluster cannot switch to command format
      *     2. Only that format has a write lock, so a transaction then fails after a limited wait
      */
-    void expire(boolean canUpgrade, long nowNanos) {
-        for (Transaction transaction : waiting()) {
-            Step step = transaction.pending;
-            SqlFailure failure = step == null || transaction.wasSuspended
-                    ? null
-                    : failure(step, TimeUnit.NANOSECONDS.toMillis(nowNanos - step.arrivalNanos), canUpgrade);
-            if (failure != null) {
-                end(transaction, failure.rolledBack().toResponse());
-            }
-        }
-    }
-
-    boolean isLockTimeoutOver(Step step, long nowNanos) {
-        return TimeUnit.NANOSECONDS.toMillis(nowNanos - step.arrivalNanos) > lockTimeoutMillis(step.write);
-    }
-
-    private long lockTimeoutMillis(Write write) {
-        return write.getLockTimeoutMillis() > 0
-                ? write.getLockTimeoutMillis()
-                : timeouts.lock().toMillis();
-    }
-
-    private @Nullable SqlFailure failure(Step step, long waitedMillis, boolean canUpgrade) {
+    @Nullable
+    SqlFailure failure(Step step, long waitedMillis, boolean canUpgrade) {
         Write write = step.write;
         Statement last = write.getStatementsCount() == 0
                 ? Statement.newBuilder().setSql("BEGIN").build()
                 : write.getStatements(write.getStatementsCount() - 1);
-        long limit = lockTimeoutMillis(write);
+        long limit = write.getLockTimeoutMillis() > 0
+                ? write.getLockTimeoutMillis()
+                : timeouts.lock().toMillis();
         if (step.isCancelled()) {
             return SqlFailure.cancelled(last.getSql());
         } else if (!canUpgrade && waitedMillis > UPGRADE_WAIT_MILLIS) {

@@ -5,11 +5,13 @@ import dev.multipaxos.service.ClusterDisks;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Upgrade;
 import dev.multipaxos.sql.session.Endpoint;
+import dev.multipaxos.sql.text.SqlText;
 import dev.multipaxos.util.Threads;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,6 +38,9 @@ public final class Sequencer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Sequencer.class);
     private static final long BUSY_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long IDLE_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    /** A transaction that others have waited for is reported once it has held the lock for this long. */
+    private static final long BLOCKING_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
      * A client that uses command format 1 proposes its batch itself. Other transactions wait at most this long for that
@@ -72,10 +77,11 @@ public final class Sequencer implements AutoCloseable {
     private volatile boolean applying; // whether the apply thread has the database, or is waiting for it
     private volatile boolean sleepsLong;
     private volatile boolean hasWork;
-    private volatile boolean caughtUp; // whether this leader has applied the batches of earlier leaders
+    private volatile long caughtUpTerm; // the last term in which this member has applied all earlier leaders' batches
     private volatile boolean closed;
 
     // The mutex guards the following fields.
+    private long term; // the term of the lock and its queue; 0 while this member does not lead
     private CompletableFuture<?> inFlight = CompletableFuture.completedFuture(true);
     private boolean holderAbandoned; // whether the inbox has a step that abandons the running transaction
     private long clientBatchBase = -1;
@@ -117,6 +123,8 @@ public final class Sequencer implements AutoCloseable {
      * @param mayWork whether the calling thread may execute the step itself, which avoids two thread switches
      */
     public void submit(Step step, boolean mayWork) {
+        Cluster node = cluster;
+        step.term = node == null ? 0 : node.link().term();
         step.stalls = stalls;
         inbox.add(step);
         if (closed) {
@@ -139,6 +147,19 @@ public final class Sequencer implements AutoCloseable {
     /** Notes that a caller is transferring a part of a large step or response, so that it does not count as idle. */
     public void onTransfer(long caller) {
         transferring.add(caller);
+    }
+
+    /** {@return a description of the transaction that blocks writers; empty if none does} Any thread may call this. */
+    public Optional<String> blocker() {
+        Transaction holder = builder.holding();
+        if (holder == null || !holder.hasBlockedOthers || holder.heldNanos() < BLOCKING_NANOS) {
+            return Optional.empty();
+        }
+        String sql = holder.firstSql;
+        return Optional.of("a SQL transaction has held the write lock for "
+                + TimeUnit.NANOSECONDS.toSeconds(holder.heldNanos()) + " s, and blocks other writers ("
+                + (sql.isEmpty() ? "it has run no statement" : "its first statement: " + SqlText.withoutValues(sql))
+                + ")");
     }
 
     private void run() {
@@ -171,9 +192,10 @@ public final class Sequencer implements AutoCloseable {
         hasWork = true;
         try {
             while (true) {
-                snapshots.setServing(caughtUp);
-                if (!node.link().isLeader()) {
-                    snapshots.onDeposed();
+                long currentTerm = node.link().term();
+                if (term != currentTerm) {
+                    term = currentTerm;
+                    builder.onTermEnded(term);
                 }
                 holderAbandoned = false;
                 for (Step step = inbox.poll(); step != null; step = inbox.poll()) {
@@ -186,13 +208,12 @@ public final class Sequencer implements AutoCloseable {
                     });
                 }
                 Database current = database;
-                if (current == null || !node.link().isLeader()) {
-                    caughtUp = false;
-                    builder.onDeposed();
+                if (current == null || term == 0) {
+                    builder.onTermEnded(term);
                     return false;
                 }
                 if (ticks()) {
-                    builder.expire(current.isUpgraded() || node.link().isEnabled());
+                    builder.expire(current.isUpgraded() || node.link().isEnabled(), term);
                 }
                 if (!mayExecute(node)) {
                     return false;
@@ -220,7 +241,7 @@ public final class Sequencer implements AutoCloseable {
         return applying
                 || closed
                 || holderAbandoned
-                || !Objects.requireNonNull(cluster).link().isLeader();
+                || Objects.requireNonNull(cluster).link().term() != term;
     }
 
     /** Accepts the steps of other callers and ends overdue waits, so that a long statement or commit delays neither. */
@@ -235,8 +256,7 @@ public final class Sequencer implements AutoCloseable {
                     holderAbandoned |= builder.abandonsHolder(step);
                 }
             }
-            snapshots.setServing(caughtUp);
-            builder.expire(true);
+            builder.expire(true, term);
         }
     }
 
@@ -247,9 +267,10 @@ public final class Sequencer implements AutoCloseable {
     private boolean mayExecute(Cluster node) {
         if (closed || !inFlight.isDone()) {
             return false;
-        } else if (!caughtUp) {
-            builder.discard(); // A holder from an earlier leadership must not continue with the lock.
-            await(node.read(Consistency.LINEARIZABLE, () -> caughtUp = true));
+        } else if (caughtUpTerm != term) {
+            builder.discard(); // A holder from an earlier term must not continue with the lock.
+            long current = term;
+            await(node.read(Consistency.LINEARIZABLE, () -> caughtUpTerm = current));
             return false;
         } else if (!builder.isOpen()) {
             Objects.requireNonNull(background).onLeaderIdle(queue.next() != null);

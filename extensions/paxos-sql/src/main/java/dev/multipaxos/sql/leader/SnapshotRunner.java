@@ -35,6 +35,7 @@ final class SnapshotRunner {
     private CompletableFuture<?> tasks = CompletableFuture.completedFuture(true);
     private @Nullable Step running;
     private volatile boolean started;
+    private volatile Response opening = Step.LOST; // the response to the request for the snapshot
 
     /** Creates a runner, and starts to open its snapshot. */
     SnapshotRunner(Endpoint.Channel channel, Executor executor, Settings settings, Duration statementTimeout) {
@@ -42,7 +43,10 @@ final class SnapshotRunner {
         this.executor = executor;
         this.settings = settings;
         this.statementTimeout = statementTimeout;
-        enqueue(() -> started = query(NO_OP, Read.Snapshot.BEGIN).getResultsCount() > 0);
+        enqueue(() -> {
+            opening = query(NO_OP, Read.Snapshot.BEGIN);
+            started = opening.getResultsCount() > 0;
+        });
     }
 
     /** {@return whether the snapshot has been opened} */
@@ -55,7 +59,7 @@ final class SnapshotRunner {
         return tasks.isDone() && !started;
     }
 
-    /** Runs a step that consists of one query. The response is LOST if the snapshot is not open. */
+    /** Runs a step that consists of one query. If the snapshot could not be opened, the step gets that response. */
     void run(Step step) {
         running = step;
         Statement query = step.write.getStatements(0);
@@ -64,7 +68,7 @@ final class SnapshotRunner {
                 : query.toBuilder()
                         .setTimeoutMillis(statementTimeout.toMillis())
                         .build();
-        enqueue(() -> step.respond(query(limited, Read.Snapshot.CONTINUE)));
+        enqueue(() -> step.respond(started ? query(limited, Read.Snapshot.CONTINUE) : opening));
         CompletableFuture<?> unused = tasks.whenComplete((done, failure) -> step.respond(Step.LOST));
     }
 

@@ -5,8 +5,6 @@ import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.text.ParsedStatement;
-import dev.multipaxos.sql.text.SqlText;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +23,8 @@ public final class Step {
 
     final Write write;
     final boolean proposedByCaller;
-    final long arrivalNanos = System.nanoTime();
+    long waitingSinceNanos = System.nanoTime(); // guarded by the mutex of the sequencer
+    volatile long term; // the term of this member when the step was submitted
     volatile @Nullable StallClock stalls; // null until the step is submitted
     private final CompletableFuture<Response> response = new CompletableFuture<>();
     private volatile boolean cancelled;
@@ -76,15 +75,6 @@ public final class Step {
         } catch (SqlFailure e) {
             return false; // The failure is reported when the statement runs.
         }
-    }
-
-    /** {@return whether a statement is volatile or mentions one of these views} Valid if {@link #onlyReads}. */
-    boolean mayBeVolatile(Set<String> volatileViews) {
-        return write.getStatementsList().stream()
-                .filter(statement -> !statement.getDescribeOnly())
-                .anyMatch(statement -> ParsedStatement.of(statement.getSql()).isVolatile()
-                        || (!volatileViews.isEmpty()
-                                && volatileViews.stream().anyMatch(SqlText.folded(statement.getSql())::contains)));
     }
 
     /** {@return whether the step runs one query for the first time, and leaves the transaction open} */

@@ -128,7 +128,11 @@ final class StepRunner {
         boolean mustRepeat = shares && interactive;
         if (mustYield.getAsBoolean()
                 || (shares && parsed.kind().changesSchema())
-                || (mustRepeat && workspace.isVolatile(parsed, statement.getArgumentsCount()))) {
+                || (mustRepeat
+                        && workspace.onStackFor(
+                                statement,
+                                parsed,
+                                () -> workspace.isVolatile(parsed, statement.getArgumentsCount())))) {
             throw new Suspended();
         }
         long timeoutMillis = statement.getTimeoutMillis() > 0
@@ -140,8 +144,14 @@ final class StepRunner {
         interruption = null;
         Result result;
         try {
-            result = recorded.execute(
-                    statement, parsed, budget, () -> isInterrupted(statement, step, startNanos, timeoutMillis));
+            result = workspace.onStackFor(
+                    statement,
+                    parsed,
+                    () -> recorded.execute(
+                            statement,
+                            parsed,
+                            budget,
+                            () -> isInterrupted(statement, step, startNanos, timeoutMillis)));
         } catch (SqlFailure e) {
             if (yielded) {
                 throw new Suspended();

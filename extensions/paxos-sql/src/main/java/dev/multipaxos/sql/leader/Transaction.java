@@ -5,7 +5,6 @@ import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.session.History;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.text.ParsedStatement;
-import dev.multipaxos.sql.text.SqlText;
 import org.jspecify.annotations.Nullable;
 
 /** A transaction that waits for the write lock or holds it. Guarded by the mutex of the {@link Sequencer}. */
@@ -17,14 +16,20 @@ final class Transaction {
 
     final DrawnValues drawn = new DrawnValues();
 
-    /** The fingerprint of the first statement, if the transaction may move to a snapshot. */
-    final long openingQuery;
+    /** The term in which this member received the first step. */
+    final long term;
 
     int completedSteps;
     long lastActiveNanos;
 
-    /** When the transaction first got the lock. */
-    long grantedNanos;
+    /** When the transaction first got the lock. Any thread may read this. */
+    volatile long grantedNanos;
+
+    /** The text of the first statement; empty until there is one. Any thread may read this. */
+    volatile String firstSql = "";
+
+    /** Whether another transaction has waited while this one held the lock. Any thread may read this. */
+    volatile boolean hasBlockedOthers;
 
     /** The application's thread that sent the latest step; 0 if it is unknown. */
     long thread;
@@ -32,14 +37,8 @@ final class Transaction {
     /** Whether the transaction may move to a snapshot: its caller allows that, and it has only run queries. */
     boolean onlyReads;
 
-    /** Whether one of those queries may be volatile. */
-    boolean hasVolatileQuery;
-
-    /** Whether the opening query has been known to lead to writes at some time during this transaction. */
-    boolean expectsWrite;
-
-    /** Whether the transaction is on a snapshot, and this member has lost the leadership since it began. */
-    boolean outlivesLeadership;
+    /** Whether a call would fail or wait for its own thread, unless this holder of the lock moves to a snapshot. */
+    boolean mustMove;
 
     /** Whether the latest step was a commit that violated a deferred foreign key. */
     boolean commitFailed;
@@ -56,10 +55,35 @@ final class Transaction {
 
     Transaction(Step step) {
         this.first = step.write.toBuilder().clearStatements().build();
+        this.term = step.term;
         this.pending = step;
         this.onlyReads = first.getMayUseSnapshot() && step.write.getStatementsCount() > 0;
-        this.openingQuery =
-                onlyReads ? SqlText.fingerprint(step.write.getStatements(0).getSql()) : 0;
+        observe(step);
+    }
+
+    /** Records a step that the transaction has received, wherever the transaction runs. */
+    void observe(Step step) {
+        thread = step.write.getThread();
+        onlyReads = onlyReads && step.onlyReads();
+        if (firstSql.isEmpty() && step.write.getStatementsCount() > 0) {
+            firstSql = step.write.getStatements(0).getSql();
+        }
+    }
+
+    /**
+     * {@return whether a step is the next one of this transaction} After the term, the numbers do not show that,
+     * because the caller may have replayed the transaction and written on another leader. Only the caller can rule that
+     * out, with {@code may_use_snapshot}.
+     */
+    boolean isContinuedBy(Step step) {
+        return number() == step.write.getTransaction()
+                && completedSteps == step.write.getStep()
+                && (term == step.term || step.write.getMayUseSnapshot());
+    }
+
+    /** {@return whether the transaction waits for the lock with a query that could also run on a snapshot} */
+    boolean canLeaveQueue() {
+        return onlyReads && !wasSuspended && pending != null && pending.isOneQuery();
     }
 
     /** {@return how long ago the transaction got the lock} */

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>It returns free pages in place ({@link IncrementalVacuum}).
  *   <li>If the remaining pages are poorly filled ({@link RebuildPolicy}), it builds a compact successor of the file
- *       ({@link Rebuild}), and switches to it.
+ *       ({@link Rebuild}), and switches to it. It does the same if long readers keep the write-ahead log growing.
  * </ol>
  *
  * <p>Once an hour, it also deletes old receipts, which otherwise only a batch does.
@@ -171,7 +171,7 @@ final class Compactor implements AutoCloseable {
         if (policy.needsMeasuring(quiet, System.nanoTime())) {
             measure(current);
         }
-        PageUsage usage = policy.due(System.nanoTime());
+        PageUsage usage = policy.due(checkpoints.pinnedBytes(), System.nanoTime());
         if (usage != null) {
             long usableBytes = files.usableBytes();
             long floorBytes = RebuildPolicy.floorBytes(usableBytes, files.reservedBytes());
@@ -192,7 +192,7 @@ final class Compactor implements AutoCloseable {
             long free = pages.returnable();
             long left = free;
             // A reader that holds checkpoints back would make the moved pages pile up in the write-ahead log.
-            while (left > 0 && (quiet || free >= BUSY_FREE_PAGES) && !checkpoints.isLagging()) {
+            while (left > 0 && (quiet || free >= BUSY_FREE_PAGES) && !checkpoints.isHeldBack()) {
                 left = pauses.await(
                         () -> isObsolete(of) ? 0 : vacuum.step(store.database().statements(), of));
                 crashPoints.reached("free pages are returned");

@@ -430,8 +430,11 @@ final class SlotStore implements Compactor.Store, AutoCloseable {
         // Refuse a snapshot after a failed fsync, because the node would trim its journal up to the snapshot's slot.
         checkSynced();
         commitDelayed();
-        Readers.Reader reader = new Readers.Opening().by(readers);
-        return new OpenSnapshot(reader, staging.chunks().view());
+        try {
+            return new OpenSnapshot(readers.begin(), staging.chunks().view());
+        } catch (SQLException e) {
+            throw new IllegalStateException("cannot begin a read for a snapshot: " + Connections.message(e), e);
+        }
     }
 
     /**

@@ -32,6 +32,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -40,6 +41,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -122,6 +124,19 @@ public final class SqlStateMachine
     @Override
     public Path storeDirectory() {
         return files.directory();
+    }
+
+    @Override
+    public List<String> storeBlockers() {
+        SlotStore open = store;
+        return open == null
+                ? List.of()
+                : Stream.of(
+                                sequencer().blocker(),
+                                open.checkpoints().blocker(),
+                                open.readers().memoryShortage())
+                        .flatMap(Optional::stream)
+                        .toList();
     }
 
     @Override

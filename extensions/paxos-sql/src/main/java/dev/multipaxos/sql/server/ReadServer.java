@@ -10,10 +10,12 @@ import dev.multipaxos.sql.proto.SqlProto.Settings;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.sqlite.HeapBudget;
+import dev.multipaxos.sql.sqlite.LargeStack;
 import dev.multipaxos.sql.sqlite.Prepared;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.store.Readers;
 import dev.multipaxos.sql.store.ReadingConnection;
+import dev.multipaxos.sql.text.NestingDepth;
 import dev.multipaxos.sql.text.ParsedStatement;
 import dev.multipaxos.sql.text.SqlText;
 import java.sql.SQLException;
@@ -60,16 +62,28 @@ final class ReadServer implements AutoCloseable {
     /** A query whose next row has not been returned yet. */
     private static final class OpenCursor {
         final SharedSnapshot snapshot;
+        final String sql;
         final Prepared query;
         final Statement statement;
         final Settings settings;
+        final boolean needsLargeStack;
         long position;
+        long reservedBytes; // 0 until the first page has been returned
 
-        OpenCursor(SharedSnapshot snapshot, Prepared query, Read read) {
+        OpenCursor(SharedSnapshot snapshot, Read read, String sql) throws SQLException {
+            ReadingConnection connection = snapshot.reader.connection();
+            connection.resizeCache();
             this.snapshot = snapshot;
-            this.query = query;
+            this.sql = sql;
             this.statement = read.getStatement();
             this.settings = read.getSettings();
+            this.needsLargeStack =
+                    LargeStack.isNeeded(statement, connection.nesting().check(sql, NestingDepth.LEVELS_MAX));
+            this.query = onItsStack(() -> new Prepared(connection, sql));
+        }
+
+        <T> T onItsStack(LargeStack.Work<T> work) throws SQLException {
+            return needsLargeStack ? LargeStack.run(snapshot.reader.connection(), work) : work.run();
         }
     }
 
@@ -171,7 +185,10 @@ final class ReadServer implements AutoCloseable {
         }
         OpenCursor cursor;
         try {
-            cursor = new OpenCursor(used, new Prepared(used.reader.connection(), parsed.text()), read);
+            cursor = new OpenCursor(used, read, parsed.text());
+        } catch (SqlFailure e) {
+            used.release();
+            throw e;
         } catch (SQLException e) {
             boolean ended = used.reader.connection().isEnded();
             used.release();
@@ -193,24 +210,11 @@ final class ReadServer implements AutoCloseable {
         HeapBudget heap = new HeapBudget();
         try {
             heap.limitValues(connection);
-            Result.Builder page = isFirst ? cursor.query.check(statement).toBuilder() : Result.newBuilder();
-            boolean more =
-                    !isFirst || (!statement.getDescribeOnly() && cursor.query.start(statement.getArgumentsList()));
-            int rowsMax = read.getFetchSize() > 0 ? read.getFetchSize() : Integer.MAX_VALUE;
-            for (long bytes = 0;
-                    more && bytes < PAGE_BYTES && page.getRowsCount() < rowsMax;
-                    more = cursor.query.next()) {
-                if (!statement.getDiscardRows()) {
-                    Row row = cursor.query.row(heap);
-                    bytes += row.getSerializedSize() + 8L * row.getCellsCount();
-                    page.addRows(row);
-                }
-            }
-            cursor.position += page.getRowsCount();
-            if (!more) {
+            Response page = cursor.onItsStack(() -> rows(read, cursor, isFirst, heap));
+            if (!page.getMore()) {
                 closeCursor(read.getCursor());
             }
-            return Response.newBuilder().addResults(page).setMore(more).build();
+            return page;
         } catch (SQLException e) {
             if (connection.isEnded()) {
                 closeCursor(read.getCursor());
@@ -226,6 +230,27 @@ final class ReadServer implements AutoCloseable {
         }
     }
 
+    private static Response rows(Read read, OpenCursor cursor, boolean isFirst, HeapBudget heap) throws SQLException {
+        Statement statement = cursor.statement;
+        Result.Builder page = isFirst ? cursor.query.check(statement).toBuilder() : Result.newBuilder();
+        boolean more = !isFirst || (!statement.getDescribeOnly() && cursor.query.start(statement.getArgumentsList()));
+        int rowsMax = read.getFetchSize() > 0 ? read.getFetchSize() : Integer.MAX_VALUE;
+        long bytes = 0;
+        for (; more && bytes < PAGE_BYTES && page.getRowsCount() < rowsMax; more = cursor.query.next()) {
+            if (!statement.getDiscardRows()) {
+                Row row = cursor.query.row(heap);
+                bytes += row.getSerializedSize() + 8L * row.getCellsCount();
+                page.addRows(row);
+            }
+        }
+        cursor.position += page.getRowsCount();
+        if (more && isFirst) {
+            cursor.reservedBytes =
+                    cursor.snapshot.reader.connection().reserveFor(cursor.sql, statement.getArgumentsCount(), bytes);
+        }
+        return Response.newBuilder().addResults(page).setMore(more).build();
+    }
+
     private void closeCursor(long id) {
         OpenCursor cursor = cursors.remove(id);
         if (cursor != null) {
@@ -234,6 +259,7 @@ final class ReadServer implements AutoCloseable {
             } catch (SQLException e) {
                 LOG.debug("cannot close a query", e);
             }
+            cursor.snapshot.reader.connection().release(cursor.reservedBytes);
             cursor.snapshot.release();
         }
     }

@@ -12,11 +12,12 @@ import dev.multipaxos.sql.text.Pragmas;
 import dev.multipaxos.sql.text.SqlText;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pragmas that a session handles without the members: query_only, and busy_timeout, which is the lock timeout.
- * Owned by the thread that uses the session.
+ * The pragmas that a session handles without the members: query_only; busy_timeout, which is the lock timeout; and
+ * those that are ignored with a warning. Owned by the thread that uses the session.
  */
 final class CallerPragmas {
     /** The lowest busy_timeout. Even without other writers, a transaction may have to wait briefly for the leader. */
@@ -26,6 +27,12 @@ final class CallerPragmas {
     long lockTimeoutMillis;
 
     boolean queryOnly;
+
+    private final BiConsumer<String, String> logIgnored; // takes the pragma's name and the warning
+
+    CallerPragmas(BiConsumer<String, String> logIgnored) {
+        this.logIgnored = logIgnored;
+    }
 
     /** Refuses a statement that query_only forbids. As in SQLite, that includes taking the write lock with BEGIN. */
     void check(ParsedStatement statement) {
@@ -46,7 +53,10 @@ final class CallerPragmas {
             return null; // A table or savepoint may have the name of a pragma.
         }
         boolean sets = !statement.value().isEmpty();
-        if (statement.name().equals(Pragmas.QUERY_ONLY)) {
+        if (!statement.warning().isEmpty()) {
+            logIgnored.accept(statement.name(), statement.warning());
+            return statement.text().equals(Pragmas.NO_OP) ? Result.getDefaultInstance() : null;
+        } else if (statement.name().equals(Pragmas.QUERY_ONLY)) {
             queryOnly = sets ? statement.value().equals("1") : queryOnly;
             return sets ? Result.getDefaultInstance() : result(Pragmas.QUERY_ONLY, queryOnly ? 1L : 0L);
         } else if (statement.name().equals(Pragmas.BUSY_TIMEOUT)) {

@@ -70,11 +70,13 @@ public final class History {
     }
 
     /**
-     * {@return whether a statement timed out or was cancelled} The history omits such a statement, because it has no
-     * effect and has returned nothing to its caller.
+     * {@return whether a statement timed out, was cancelled or found the member overloaded} The history omits such a
+     * statement, because it has no effect and has returned nothing to its caller.
      */
     private static boolean isInterruption(Failure failure) {
-        return failure.getKind() == Failure.Kind.TIMEOUT || failure.getKind() == Failure.Kind.CANCELLED;
+        return failure.getKind() == Failure.Kind.TIMEOUT
+                || failure.getKind() == Failure.Kind.CANCELLED
+                || failure.getKind() == Failure.Kind.OVERLOADED;
     }
 
     /** {@return whether the history remains complete if these statements are added, each with a rowid} */

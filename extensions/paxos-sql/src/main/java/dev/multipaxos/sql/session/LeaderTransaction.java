@@ -15,22 +15,23 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The client side of a transaction that runs on the leader. If the leader loses the transaction, for example in a
- * failover, this class replays it from its {@link History}. The transaction's number stays the same, so it commits at
- * most once.
+ * failover, this class replays it from its {@link History}. Once a commit has been sent, the transaction's number stays
+ * the same, so it commits at most once. Any earlier replay takes a new number. A member may still have the previous
+ * attempt, without the statements that have run since, and must not take a later step for the next step of that one.
  */
 final class LeaderTransaction {
     private final Sessions.Caller caller;
     private final Endpoint.Channel channel;
     private final FamiliarStatements familiar;
-    private final Write first;
     private final History history;
     private final Duration retryTimeout;
+    private Write first;
     private int steps; // the number of steps that the current leader has executed
     private boolean open = true;
 
     /**
-     * Whether the transaction has only read, and has been sent only once. Its steps then go to the member that has it,
-     * which can continue it on a snapshot even after a leadership transfer.
+     * Whether the transaction has only read. Its steps then go to the member that has it, which can continue it on a
+     * snapshot even after a leadership transfer.
      */
     private boolean staysOnMember;
 
@@ -44,12 +45,16 @@ final class LeaderTransaction {
         this.caller = caller;
         this.channel = caller.channel;
         this.familiar = caller.familiar;
-        this.first = first.setCaller(caller.id)
-                .setTransaction(++caller.lastTransaction)
-                .build();
+        this.first = numbered(first);
         this.staysOnMember = first.getMayUseSnapshot();
         this.history = history;
         this.retryTimeout = retryTimeout;
+    }
+
+    private Write numbered(Write.Builder step) {
+        return step.setCaller(caller.id)
+                .setTransaction(++caller.lastTransaction)
+                .build();
     }
 
     /**
@@ -125,6 +130,7 @@ final class LeaderTransaction {
             } else if (history.isComplete()) {
                 write = first.toBuilder()
                         .setThread(caller.thread())
+                        .setPatienceMillis(caller.callTimeoutMillis / 2) // The statement needs time too.
                         .addAllStatements(history.replay())
                         .addAllStatements(statements)
                         .setEnd(end)
@@ -142,7 +148,6 @@ final class LeaderTransaction {
                 if (commits && guard.hasFailed() && write.getEnd() != Write.End.RESOLVE) {
                     // The statements must not run again, but the next leader knows whether they have committed.
                     uncertain = true;
-                    staysOnMember = false;
                     steps = 0;
                     continue;
                 } else if (!commits && guard.hasFailed()) {
@@ -166,7 +171,7 @@ final class LeaderTransaction {
                 return response;
             }
             uncertain |= commits && response.getStatus() != Response.Status.LOST;
-            staysOnMember = false;
+            first = commits ? first : numbered(first.toBuilder());
             steps = 0;
         } while (timer.awaitRetry());
         throw noResponse(uncertain, timer.expired());

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +44,7 @@ public final class Session implements AutoCloseable {
     private final Duration retryTimeout;
     private final Runnable onClose;
     private final SnapshotReads reads;
-    private final CallerPragmas pragmas = new CallerPragmas();
+    private final CallerPragmas pragmas;
 
     private Settings settings = Settings.getDefaultInstance();
     private LastRowid lastRowid = new LastRowid(0);
@@ -68,9 +69,6 @@ public final class Session implements AutoCloseable {
         LeaderTransaction onLeader;
 
         @Nullable
-        String openingQuery; // set while the leader may move the transaction to a snapshot
-
-        @Nullable
         String failure; // why the transaction was rolled back
 
         Transaction(boolean readsSnapshot, Settings settings) {
@@ -79,7 +77,8 @@ public final class Session implements AutoCloseable {
         }
     }
 
-    Session(Sessions.Caller caller, Duration retryTimeout, Runnable onClose) {
+    Session(Sessions.Caller caller, Duration retryTimeout, BiConsumer<String, String> logIgnored, Runnable onClose) {
+        this.pragmas = new CallerPragmas(logIgnored);
         this.caller = caller;
         this.retryTimeout = retryTimeout;
         this.onClose = onClose;
@@ -125,8 +124,8 @@ public final class Session implements AutoCloseable {
     }
 
     /**
-     * Sets whether the leader may move a transaction that has only read to a snapshot, instead of letting it wait for
-     * the write lock or keep that lock from others. Its first write then fails if a result has changed.
+     * Sets whether the leader may move a transaction that has only read to a snapshot, where a call would otherwise
+     * fail or wait for its own thread. Its first write then fails if a result has changed.
      */
     public void setMayUseSnapshot(boolean on) {
         mayUseSnapshot = on;
@@ -135,6 +134,11 @@ public final class Session implements AutoCloseable {
     /** Names the application's thread that waits for the next calls, which may run on another thread. */
     public void setWaitingThread(Thread thread) {
         caller.waitingThreadId = thread.getId();
+    }
+
+    /** Tells the session after how long the application abandons each of the next calls; 0 if it sets no limit. */
+    public void setCallTimeoutMillis(long millis) {
+        caller.callTimeoutMillis = millis;
     }
 
     /** Sets the consistency of snapshots. The default is linearizable. */
@@ -185,7 +189,9 @@ public final class Session implements AutoCloseable {
                 return Cursor.of(setting(statement, parsed));
             }
             case QUERY -> {
-                return query(statement, fetchSize);
+                // A pool checks its connections with such a query, and ends no transaction afterwards.
+                boolean isAlone = parsed.readsNoTable() && (transaction == null || !transaction.used);
+                return isAlone ? reads.query(read(statement, fetchSize)) : query(statement, fetchSize);
             }
             default -> {
                 return onLeader(List.of(statement)).get(0);
@@ -407,15 +413,11 @@ public final class Session implements AutoCloseable {
             reads.endSnapshot();
             Write.Builder first = firstStep(current.used ? current.settings : settings());
             if (mayUseSnapshot && !current.used && startsWithQuery(statements)) {
-                current.openingQuery = statements.get(0).getSql();
-                first.setMayUseSnapshot(true).setExpectsWrite(caller.openingQueries.expectsWrite(current.openingQuery));
+                first.setMayUseSnapshot(true).setExpectsWrite(true);
             }
             onLeader = new LeaderTransaction(caller, first, current.history, retryTimeout);
             current.onLeader = onLeader;
             current.used = true;
-        } else if (current.openingQuery != null && !startsWithQuery(statements)) {
-            caller.openingQueries.onWrite(current.openingQuery);
-            current.openingQuery = null;
         }
         try {
             return onLeader.step(statements, Write.End.NONE, note);
@@ -585,9 +587,19 @@ public final class Session implements AutoCloseable {
     /** Checks that the cluster responds, outside any transaction. */
     public void ping() {
         checkOpen();
-        reads.query(read(
-                        Statement.newBuilder().setSql("SELECT 1").setQuery(true).build(), 0))
-                .close();
+        try {
+            reads.query(read(
+                            Statement.newBuilder()
+                                    .setSql("SELECT 1")
+                                    .setQuery(true)
+                                    .build(),
+                            0))
+                    .close();
+        } catch (SqlFailure e) {
+            if (e.kind() != Failure.Kind.OVERLOADED) { // Such a member responds, and still executes writes.
+                throw e;
+            }
+        }
     }
 
     /** Cancels the statement that is running or waiting for the lock, if any. Any thread may call this. */

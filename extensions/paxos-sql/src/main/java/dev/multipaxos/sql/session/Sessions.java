@@ -1,8 +1,12 @@
 package dev.multipaxos.sql.session;
 
+import dev.multipaxos.sql.text.Pragmas;
 import java.security.SecureRandom;
 import java.util.Deque;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import org.slf4j.LoggerFactory;
 
 /**
  * Opens sessions on an endpoint. Thread-safe. Each session identifies itself with a caller id, and the database keeps a
@@ -17,15 +21,16 @@ public final class Sessions {
         final long id = RANDOM.nextLong() | 1;
         final Endpoint.Channel channel;
         final FamiliarStatements familiar; // shared by all callers
-        final OpeningQueries openingQueries; // shared by all callers
         long lastTransaction;
         long lastCursor;
 
         /** The id of the application's thread that waits for the current call; 0 if it makes the call itself. */
         long waitingThreadId;
 
-        Caller(Endpoint endpoint, FamiliarStatements familiar, OpeningQueries openingQueries) {
-            this.openingQueries = openingQueries;
+        /** The time after which the application abandons the current call; 0 if it sets no limit. */
+        long callTimeoutMillis;
+
+        Caller(Endpoint endpoint, FamiliarStatements familiar) {
             this.familiar = familiar;
             channel = endpoint.open(id);
         }
@@ -41,7 +46,7 @@ public final class Sessions {
 
     private final Endpoint endpoint;
     private final FamiliarStatements familiar = new FamiliarStatements();
-    private final OpeningQueries openingQueries = new OpeningQueries();
+    private final Set<String> loggedPragmas = ConcurrentHashMap.newKeySet();
     private final Deque<Caller> idle = new ConcurrentLinkedDeque<>();
 
     public Sessions(Endpoint endpoint) {
@@ -51,8 +56,16 @@ public final class Sessions {
     /** {@return a new session in auto-commit mode} This method does not contact the cluster. */
     public Session open() {
         Caller pooled = idle.pollFirst();
-        Caller caller = pooled != null ? pooled : new Caller(endpoint, familiar, openingQueries);
+        Caller caller = pooled != null ? pooled : new Caller(endpoint, familiar);
         caller.waitingThreadId = 0;
-        return new Session(caller, endpoint.retryTimeout(), () -> idle.addFirst(caller));
+        caller.callTimeoutMillis = 0;
+        return new Session(caller, endpoint.retryTimeout(), this::logIgnored, () -> idle.addFirst(caller));
+    }
+
+    /** Logs the warning about an ignored pragma, once for each of SQLite's pragmas and once for all unknown names. */
+    public void logIgnored(String pragma, String warning) {
+        if (loggedPragmas.add(Pragmas.isKnown(pragma) ? pragma : "")) {
+            LoggerFactory.getLogger(Sessions.class).warn("{}", warning);
+        }
     }
 }

@@ -75,6 +75,9 @@ final class SnapshotReads {
             try {
                 outcome = cursor(read, response).toResult();
             } catch (SqlFailure e) {
+                if (e.kind() == Failure.Kind.OVERLOADED) {
+                    throw e.rolledBack();
+                }
                 outcome = e.failure();
             }
             if (!History.digest(outcome).equals(statement.getSeen())) {

@@ -3,8 +3,6 @@ package dev.multipaxos.sql.sqlite;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.sqlite.Function;
-import org.sqlite.SQLiteConnection;
-import org.sqlite.SQLiteLimits;
 
 /**
  * Replaces the SQL functions in sqlite-jdbc's native library that can crash the process. Every connection that runs an
@@ -17,18 +15,7 @@ public final class SaferFunctions {
      */
     private static final int ALL_ENCODINGS = 1;
 
-    /** LIKE and GLOB recurse once for each wildcard. A pattern of 16,000 bytes can overflow a stack of 1 MiB. */
-    private static final int PATTERN_BYTES_MAX = 4_000;
-
     private SaferFunctions() {}
-
-    /**
-     * Makes LIKE and GLOB refuse long patterns. The connection that applies the log must not have this limit, because
-     * earlier versions have committed transactions without it.
-     */
-    public static void limitPatterns(SQLiteConnection connection) throws SQLException {
-        connection.getDatabase().limit(SQLiteLimits.SQLITE_LIMIT_LIKE_PATTERN_LENGTH.getId(), PATTERN_BYTES_MAX);
-    }
 
     /** Installs the replacements. No statement may be running on the connection. */
     public static void install(Connection connection) throws SQLException {

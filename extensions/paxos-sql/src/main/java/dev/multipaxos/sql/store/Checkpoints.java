@@ -9,6 +9,8 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
@@ -22,6 +24,10 @@ import org.slf4j.LoggerFactory;
  * as the open readers allow. The background thread never takes SQLite's write lock, so truncating a long WAL is left to
  * the apply thread. A short WAL is truncated too, when writes pause or once a minute, because its old frames hold
  * deleted values. On a disk that is nearly full, it is truncated every second.
+ *
+ * <p>A truncation needs a moment without readers, which overlapping readers never leave. Once a minute, and whenever
+ * the WAL has grown by {@link #WAL_BYTES_MAX}, a truncation is therefore <i>overdue</i>: the apply thread waits for
+ * the open readers, and begins no new ones meanwhile. If a reader outlasts that wait, the WAL is <i>pinned</i>.
  *
  * <p>A failed fsync is final. The operating system may have dropped the pages, and the next fsync would still report
  * success.
@@ -41,6 +47,8 @@ public final class Checkpoints {
     private static final long STALE_NANOS = 60_000_000_000L; // how long old frames stay in a short WAL
     // A truncation waits this long for open readers, most of which are short.
     private static final int READERS_MILLIS = 20;
+    // An overdue one waits this long. A leader whose apply thread is stuck for a second transfers its leadership.
+    private static final int OVERDUE_READERS_MILLIS = 500;
 
     /** Receives requests for the apply thread, which may be idle. The methods must not block. */
     public interface Listener {
@@ -51,6 +59,8 @@ public final class Checkpoints {
         /** Reports that the member must stop. The call is repeated until the member has stopped. */
         void syncFailed();
     }
+
+    private record PinnedWal(Path file, long bytes) {}
 
     private final long intervalNanos;
     private final CrashPoints crashPoints;
@@ -65,7 +75,10 @@ public final class Checkpoints {
     private volatile boolean isLong; // whether the WAL should be truncated
     private volatile boolean isStale; // whether the WAL should be truncated even if it is short
     private volatile boolean isBlocked; // whether a reader prevented the last truncation
-    private volatile long truncatedNanos = System.nanoTime(); // the time of the last attempt
+    private volatile boolean isPinned; // whether a reader prevents an overdue truncation
+    private volatile long truncatedNanos = System.nanoTime(); // the time of the last success or overdue attempt
+    private volatile long truncatedBytes; // the size of the WAL at that time
+    private volatile @Nullable PinnedWal replaced; // the pinned WAL of the previous file, which its readers still keep
     private volatile boolean isLagging;
     private volatile boolean closed;
     // The database file. It cannot change during a checkpoint, which holds this object's lock.
@@ -104,9 +117,39 @@ public final class Checkpoints {
         return isLong;
     }
 
-    /** {@return whether the last checkpoint left many pages in the WAL, usually because of an open reader} */
-    public boolean isLagging() {
-        return isLagging;
+    /** {@return whether a long reader keeps the checkpoints from copying many pages of the WAL} */
+    public boolean isHeldBack() {
+        return isLagging && (isPinned || hasLongReader());
+    }
+
+    /** {@return whether a reader has already been open for longer than a truncation would wait} */
+    private boolean hasLongReader() {
+        return readers.oldest(file).orElse(Duration.ZERO).toMillis() >= OVERDUE_READERS_MILLIS;
+    }
+
+    /** {@return the size of the WAL if it is long, and readers keep it from being truncated; otherwise 0} */
+    public long pinnedBytes() {
+        long bytes = isPinned ? WalFile.bytes(file) : 0;
+        return bytes > WAL_BYTES_MAX ? bytes : 0;
+    }
+
+    /** {@return a description of the long WAL that readers keep from shrinking; empty if there is none} */
+    public Optional<String> blocker() {
+        PinnedWal wal = new PinnedWal(file, pinnedBytes());
+        PinnedWal earlier = replaced;
+        if (wal.bytes() == 0
+                && earlier != null
+                && readers.oldest(earlier.file()).isPresent()) {
+            wal = earlier;
+        }
+        return wal.bytes() == 0
+                ? Optional.empty()
+                : Optional.of("SQLite's write-ahead log (WAL) " + wal.file() + "-wal has " + (wal.bytes() >> 20)
+                        + " MiB and cannot shrink, because "
+                        + readers.oldest(wal.file())
+                                .map(age ->
+                                        "reads keep using it; the oldest has been open for " + age.toSeconds() + " s")
+                                .orElse("a read of the library or of another process uses it"));
     }
 
     /** {@return roughly how many pages the checkpoints have copied from the WAL since the start} */
@@ -126,10 +169,13 @@ public final class Checkpoints {
 
     /** Switches to a new database file, which is already synced. */
     public synchronized void become(Path next, long slot) {
+        long pinnedBytes = pinnedBytes();
+        replaced = pinnedBytes > 0 ? new PinnedWal(file, pinnedBytes) : replaced;
         file = next;
         committed = slot;
         durable = slot;
         isLong = false;
+        onTruncated(true);
     }
 
     private void run() {
@@ -142,9 +188,9 @@ public final class Checkpoints {
             } else {
                 boolean idle = committed == durable;
                 long bytes = WalFile.bytes(file);
-                boolean old = (idle && !isBlocked) || System.nanoTime() - truncatedNanos > STALE_NANOS;
-                isStale = bytes > 0 && (old || bytes > file.toFile().getUsableSpace() / 16);
-                if (!idle || isStale || isLagging || bytes > WAL_BYTES_MAX) {
+                isStale = bytes > 0
+                        && ((idle && !isBlocked) || bytes > file.toFile().getUsableSpace() / 16);
+                if (!idle || isStale || isLagging || bytes > WAL_BYTES_MAX || isOverdue()) {
                     checkpoint();
                 }
             }
@@ -169,7 +215,10 @@ public final class Checkpoints {
                 long left = pagesLeft(connection, "PASSIVE");
                 writtenPages.addAndGet(Math.max(0, backlog - left)); // The next checkpoint finds the others again.
                 isLagging = left >= PAGES_LEFT;
-                isLong = !isLagging && (isStale || WalFile.bytes(file) > WAL_BYTES_MAX);
+                boolean isOverdue = isOverdue();
+                boolean canWait = left < PAGES_LEFT_MAX && !hasLongReader();
+                isPinned |= isOverdue && !canWait;
+                isLong = (isOverdue && canWait) || (!isLagging && (isStale || WalFile.bytes(file) > WAL_BYTES_MAX));
             }
             warned = false;
             crashPoints.reached("a checkpoint is done");
@@ -183,6 +232,19 @@ public final class Checkpoints {
         if (isLong) {
             listener.logIsLong();
         }
+    }
+
+    private boolean isOverdue() {
+        long bytes = WalFile.bytes(file);
+        return bytes > truncatedBytes + WAL_BYTES_MAX
+                || (bytes > 0 && System.nanoTime() - truncatedNanos > STALE_NANOS);
+    }
+
+    private void onTruncated(boolean succeeded) {
+        isPinned = !succeeded;
+        isBlocked = !succeeded;
+        truncatedNanos = System.nanoTime();
+        truncatedBytes = succeeded ? 0 : WalFile.bytes(file);
     }
 
     /** {@return how many pages of the WAL are not in the database file yet} */
@@ -202,8 +264,7 @@ public final class Checkpoints {
     }
 
     /**
-     * Tries to empty the WAL. This requires a moment without readers, and under heavy read load there might never be
-     * one. The method therefore waits briefly for the open readers to end. Few readers can begin during the wait,
+     * Tries to empty the WAL, and waits briefly for the open readers to end. Few readers can begin during the wait,
      * because they normally begin on this thread, which is the apply thread.
      *
      * @param writer the apply thread's connection; no connection may be in a write transaction
@@ -219,16 +280,17 @@ public final class Checkpoints {
             }
             deferrals = 0;
             isStale = false;
-            truncatedNanos = System.nanoTime();
             writtenPages.addAndGet(backlog);
-            Connections.run(writer, "PRAGMA busy_timeout=" + READERS_MILLIS);
+            boolean waits = isOverdue() && !hasLongReader();
+            Connections.run(writer, "PRAGMA busy_timeout=" + (waits ? OVERDUE_READERS_MILLIS : READERS_MILLIS));
             try {
                 crashPoints.reached("the writer waits for readers");
                 long bytes = WalFile.bytes(file);
-                if (bytes > 2 * SLICE_BYTES) {
-                    shorten(writer, bytes - SLICE_BYTES);
-                } else {
-                    isBlocked = Connections.number(writer, "PRAGMA wal_checkpoint(TRUNCATE)") != 0;
+                isBlocked = bytes > 2 * SLICE_BYTES
+                        ? !shorten(writer, bytes - SLICE_BYTES)
+                        : Connections.number(writer, "PRAGMA wal_checkpoint(TRUNCATE)") != 0;
+                if (waits || !isBlocked) {
+                    onTruncated(!isBlocked);
                 }
             } finally {
                 Connections.run(writer, "PRAGMA busy_timeout=" + Connections.BUSY_MILLIS);
@@ -238,10 +300,13 @@ public final class Checkpoints {
         }
     }
 
-    /** Cuts the WAL to a size. SQLite applies its size limit in the first commit after the WAL has been restarted. */
-    private void shorten(Connection writer, long bytes) throws SQLException {
+    /**
+     * Cuts the WAL to a size, and returns false if a reader still uses it. SQLite applies its size limit in the first
+     * commit after the WAL has been restarted.
+     */
+    private boolean shorten(Connection writer, long bytes) throws SQLException {
         if (Connections.number(writer, "PRAGMA wal_checkpoint(RESTART)") != 0) {
-            return; // A reader still uses the WAL.
+            return false;
         }
         Connections.run(writer, "PRAGMA journal_size_limit=" + bytes);
         try {
@@ -250,6 +315,7 @@ public final class Checkpoints {
             Connections.run(writer, "PRAGMA journal_size_limit=-1");
         }
         LockSupport.unpark(thread);
+        return true;
     }
 
     /**

@@ -5,11 +5,14 @@ import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +39,7 @@ public final class Readers {
     public final class Reader implements AutoCloseable {
         private final Path of;
         private final ReadingConnection connection;
+        private final long startNanos = System.nanoTime();
 
         private Reader(Path of, ReadingConnection connection) {
             this.of = of;
@@ -65,6 +69,8 @@ public final class Readers {
         /**
          * Begins the reader. If the leader's read lease expires during this call, the node repeats the call. The
          * repeated call closes the first reader.
+         *
+         * @throws SqlFailure if the reader cannot begin, for example because the member's reads have no memory left
          */
         public synchronized Reader by(Readers readers) {
             if (reader != null) {
@@ -72,7 +78,7 @@ public final class Readers {
             }
             Reader started;
             try {
-                started = readers.begin();
+                started = readers.begin(true);
             } catch (SQLException e) {
                 throw new SqlFailure(Failure.Kind.FAILED, "cannot begin a read: " + Connections.message(e));
             }
@@ -102,7 +108,9 @@ public final class Readers {
 
     private final Set<Reader> open = new HashSet<>();
     private final Deque<Reader> idle = new ArrayDeque<>();
+    private final ReadMemory memory = new ReadMemory();
     private Path file;
+    private SchemaCache schemas = new SchemaCache(); // of the file
     private boolean closed;
 
     public Readers(Path file) {
@@ -112,13 +120,18 @@ public final class Readers {
     /** Switches to a new database file. Open readers continue on the old file. */
     public synchronized void become(Path next) {
         file = next;
+        schemas = new SchemaCache();
         idle.forEach(Readers::end);
         idle.clear();
     }
 
-    /** {@return a reader of the committed state} */
+    /** {@return a reader of the committed state, for the library itself} The limit of memory does not refuse it. */
     public Reader begin() throws SQLException {
-        Reader reader = take();
+        return begin(false);
+    }
+
+    private Reader begin(boolean mayRefuse) throws SQLException {
+        Reader reader = take(mayRefuse);
         try {
             reader.connection.begin();
         } catch (SQLException e) {
@@ -131,12 +144,33 @@ public final class Readers {
         return reader;
     }
 
-    private synchronized Reader take() throws SQLException {
+    private synchronized Reader take(boolean mayRefuse) throws SQLException {
         if (closed) {
             throw new SQLException("the database is closed");
+        } else if (!idle.isEmpty()) {
+            return new Reader(file, idle.pop().connection);
         }
-        return new Reader(
-                file, idle.isEmpty() ? new ReadingConnection(file, Connections.readOnly()) : idle.pop().connection);
+        ReadMemory.Account account = memory.open(mayRefuse);
+        try {
+            return new Reader(file, new ReadingConnection(file, Connections.readOnly(), schemas, account));
+        } catch (SQLException | RuntimeException e) {
+            account.close();
+            throw e;
+        }
+    }
+
+    /** {@return for how long the oldest reader of a file has been open; empty if the file has no reader} */
+    synchronized Optional<Duration> oldest(Path of) {
+        long nowNanos = System.nanoTime();
+        return open.stream()
+                .filter(reader -> reader.of.equals(of))
+                .map(reader -> Duration.ofNanos(nowNanos - reader.startNanos))
+                .max(Comparator.naturalOrder());
+    }
+
+    /** {@return a description of the memory that the reads hold, if further reads may be refused} */
+    public Optional<String> memoryShortage() {
+        return memory.isNearlyExhausted() ? Optional.of(memory.describe()) : Optional.empty();
     }
 
     private void giveBack(Reader reader) {

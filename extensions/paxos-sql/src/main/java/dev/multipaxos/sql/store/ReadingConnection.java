@@ -1,16 +1,22 @@
 package dev.multipaxos.sql.store;
 
 import dev.multipaxos.sql.proto.SqlProto.Settings;
+import dev.multipaxos.sql.sqlite.Cells;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.sqlite.HeapBudget;
+import dev.multipaxos.sql.sqlite.LargeStack;
+import dev.multipaxos.sql.sqlite.Prepared;
 import dev.multipaxos.sql.sqlite.SaferFunctions;
+import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.sqlite.SqlFunctions;
+import dev.multipaxos.sql.text.NestingDepth;
 import java.nio.file.Path;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -41,13 +47,24 @@ import org.sqlite.jdbc4.JDBC4Statement;
 public final class ReadingConnection extends JDBC4Connection {
     private static final int INSTRUCTIONS = 10_000; // SQLite VM instructions between two checks of `ended`
     private static final int PRUNE_AT_MIN = 256;
+    private static final long STATEMENT_BYTES = 16 << 10;
+    private static final long INSTRUCTION_BYTES = 128;
+    private static final long SORTER_BYTES_MIN = 1 << 20; // A sorter holds as much as the page cache, or this.
+    private static final long TEMPORARY_TABLE_BYTES = 2 << 20; // SQLite's default page cache
     private static final Pattern QUERY =
             Pattern.compile("(?is)(?:\\s++|--[^\\n]*+|/\\*.*?\\*/)*+(?:SELECT|WITH|VALUES)\\b");
+    private static final Pattern EXPLAINED_QUERY = Pattern.compile("EXPLAIN " + QUERY.pattern());
     private static final StackWalker STACK = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
 
     private final @Nullable List<Statement> lent = new ArrayList<>(); // guarded by itself; null during super(...)
     private int pruneAt = PRUNE_AT_MIN;
     private final PreparedStatement slot;
+    private final PreparedStatement schemaVersion;
+    private final SchemaCache schemas;
+    private final ReadMemory.Account memory;
+    private volatile @Nullable NestingDepth nesting; // of the snapshot; null until it is needed
+    private volatile boolean hasSnapshot; // false while the constructor runs its own statements
+    private volatile long cacheBytes;
     private final List<Object> initialDriverSettings;
     private volatile boolean altered; // whether a user may have changed a setting
     private volatile Settings settings = Settings.getDefaultInstance();
@@ -55,13 +72,17 @@ public final class ReadingConnection extends JDBC4Connection {
     private volatile boolean ended;
     private volatile long usedNanos = System.nanoTime();
 
-    public ReadingConnection(Path file, SQLiteConfig config) throws SQLException {
+    ReadingConnection(Path file, SQLiteConfig config, SchemaCache schemas, ReadMemory.Account memory)
+            throws SQLException {
         super("jdbc:sqlite:" + file.toAbsolutePath(), file.toAbsolutePath().toString(), config.toProperties());
+        this.schemas = schemas;
+        this.memory = memory;
         Connections.useFullFsync(this); // The pragmas report what holds for the database.
         setAutoCommit(false);
         slot = own("SELECT slot FROM paxos_state");
+        schemaVersion = own("PRAGMA schema_version");
         SaferFunctions.install(this);
-        SaferFunctions.limitPatterns(this);
+        LargeStack.limitPatterns(this);
         SqlFunctions.addNewId(this);
         SqlFunctions.add(this, "last_insert_rowid", () -> settings.getLastRowid());
         SqlFunctions.add(this, "changes", () -> settings.getChanges());
@@ -99,6 +120,60 @@ public final class ReadingConnection extends JDBC4Connection {
         try (ResultSet rows = slot.executeQuery()) {
             rows.next(); // The first read fixes the snapshot.
         }
+        nesting = null;
+        hasSnapshot = true;
+        resizeCache();
+    }
+
+    /** Adapts the page cache, and with it the memory of the next query's sorts, to the member's other reads. */
+    public void resizeCache() throws SQLException {
+        long bytes = memory.resizeCache();
+        if (bytes != cacheBytes) {
+            try (PreparedStatement pragma = own("PRAGMA cache_size=-" + (bytes >> 10))) {
+                pragma.execute();
+            }
+            cacheBytes = bytes;
+        }
+    }
+
+    /**
+     * Reserves the native memory of a query that stays open, until {@link #release}.
+     *
+     * @param rowBytes the size of the rows that the query has returned, which stands for that of its current row
+     * @return the reserved bytes
+     * @throws dev.multipaxos.sql.sqlite.SqlFailure if the member's limit would be exceeded
+     */
+    public long reserveFor(String query, int parameters, long rowBytes) throws SQLException {
+        long bytes = STATEMENT_BYTES + rowBytes;
+        if (QUERY.matcher(query).lookingAt()) {
+            try (Prepared program = new Prepared(this, "EXPLAIN " + query)) {
+                for (boolean more = program.start(Collections.nCopies(parameters, Cells.NULL));
+                        more;
+                        more = program.next()) {
+                    bytes += switch (program.row().getCells(1).getText()) {
+                        case "SorterOpen" -> Math.max(SORTER_BYTES_MIN, cacheBytes);
+                        case "OpenEphemeral", "OpenAutoindex" -> TEMPORARY_TABLE_BYTES;
+                        default -> INSTRUCTION_BYTES;
+                    };
+                }
+            }
+        }
+        memory.reserve(bytes);
+        return bytes;
+    }
+
+    public void release(long reservedBytes) {
+        memory.release(reservedBytes);
+    }
+
+    /** {@return the depths of statements in the schema of the snapshot} */
+    public NestingDepth nesting() throws SQLException {
+        NestingDepth known = nesting;
+        if (known == null) {
+            known = schemas.of(Connections.number(schemaVersion), () -> own(SchemaCache.DEFINITIONS));
+            nesting = known;
+        }
+        return known;
     }
 
     /**
@@ -144,7 +219,11 @@ public final class ReadingConnection extends JDBC4Connection {
     /** Closes the connection, even while another thread runs a query. */
     public void end() throws SQLException {
         ended = true;
-        close();
+        try {
+            close();
+        } finally {
+            memory.close();
+        }
     }
 
     public boolean isEnded() {
@@ -224,9 +303,21 @@ public final class ReadingConnection extends JDBC4Connection {
      * Marks this connection as not reusable unless the SQL is a query, and returns the SQL. The check precedes
      * preparation, because a pragma takes effect when it is prepared, even if it never runs.
      */
-    private String inspected(String sql) {
-        if (!QUERY.matcher(sql).lookingAt()) {
+    private String inspected(String sql) throws SQLException {
+        if (!QUERY.matcher(sql).lookingAt() && !EXPLAINED_QUERY.matcher(sql).lookingAt()) {
             altered = true;
+        }
+        return checked(sql);
+    }
+
+    /** Refuses a statement that could overflow the stack of the current thread. */
+    private String checked(String sql) throws SQLException {
+        if (hasSnapshot && !LargeStack.isCurrent()) {
+            try {
+                nesting().check(sql, NestingDepth.ORDINARY_LEVELS_MAX);
+            } catch (SqlFailure e) {
+                throw new SQLException(e.getMessage(), "54000", e);
+            }
         }
         return sql;
     }
@@ -266,13 +357,13 @@ public final class ReadingConnection extends JDBC4Connection {
         @Override
         public long executeLargeUpdate(String text) throws SQLException {
             altered = true; // This method runs all statements in the text.
-            return super.executeLargeUpdate(text);
+            return super.executeLargeUpdate(checked(text));
         }
 
         @Override
         public void addBatch(String text) throws SQLException {
             altered = true;
-            super.addBatch(text);
+            super.addBatch(checked(text));
         }
     }
 

@@ -67,8 +67,13 @@ public final class RebuildPolicy {
         measureAtNanos = nowNanos + Math.max(MEASURE_NANOS_MIN, 20 * (nowNanos - startNanos));
     }
 
-    /** {@return the measurement that calls for a rebuild now; null if there is none} */
-    public @Nullable PageUsage due(long nowNanos) {
+    /**
+     * {@return the measurement that calls for a rebuild now; null if there is none}
+     *
+     * @param pinnedWalBytes the size of a write-ahead log that readers keep from being truncated. A new file has a new
+     *     log, and is worth its cost once that log is larger than the copy
+     */
+    public @Nullable PageUsage due(long pinnedWalBytes, long nowNanos) {
         PageUsage last = usage;
         if (last == null || nowNanos - retryAtNanos < 0) {
             return null;
@@ -77,7 +82,7 @@ public final class RebuildPolicy {
                 last.ratio() > RATIO_MAX * residualRatio && last.bytes() - last.neededBytes() > GAIN_BYTES_MIN;
         // A few random inserts split all the full pages of a rebuilt index, so growth alone rarely calls for a rebuild.
         boolean justified = last.neededBytes() < 0.95 * (double) peakBytes || nowNanos - growthAtNanos >= 0;
-        return !last.shrinksInPlace() || (wasteful && justified) ? last : null;
+        return !last.shrinksInPlace() || (wasteful && justified) || pinnedWalBytes > last.neededBytes() ? last : null;
     }
 
     /** Records a rebuild of a file, and the size that its copy had before any later writes. */

@@ -20,6 +20,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param isVolatile whether the statement itself names a {@linkplain Volatility volatile} function or table
  * @param countsChanges whether the statement may call changes()
  * @param replaces whether the statement itself may ask to resolve conflicts with REPLACE
+ * @param readsNoTable whether the statement is a query whose result does not depend on the database
+ * @param warning why the statement, a pragma, is ignored; otherwise empty
  */
 public record ParsedStatement(
         Kind kind,
@@ -28,11 +30,9 @@ public record ParsedStatement(
         String value,
         boolean isVolatile,
         boolean countsChanges,
-        boolean replaces) {
-
-    ParsedStatement(Kind kind, String text, String name, String value, boolean isVolatile) {
-        this(kind, text, name, value, isVolatile, countsChanges(text), false);
-    }
+        boolean replaces,
+        boolean readsNoTable,
+        String warning) {
 
     public boolean isPragma() {
         return text.regionMatches(true, 0, "PRAGMA", 0, "PRAGMA".length());
@@ -172,7 +172,29 @@ public record ParsedStatement(
                 "",
                 Volatility.isNamedIn(statement),
                 countsChanges(text),
-                replaces(statement));
+                replaces(statement),
+                readsNoTable(statement),
+                "");
+    }
+
+    /** A query can name a table only in a FROM clause, or directly after IN. */
+    private static boolean readsNoTable(SqlText statement) {
+        List<Token> tokens = statement.tokens();
+        for (int i = 1; i < tokens.size(); i++) {
+            boolean compares = i > 1
+                    && tokens.get(i - 1).is("DISTINCT")
+                    && (tokens.get(i - 2).is("IS") || tokens.get(i - 2).is("NOT"));
+            // SQLite needs no space after a numbered parameter, as in ?1FROM.
+            boolean hidesWord = tokens.get(i - 1).isOther("?")
+                    && tokens.get(i).kind() == SqlText.Kind.OTHER
+                    && tokens.get(i).text().chars().anyMatch(Character::isLetter);
+            if ((tokens.get(i).is("FROM") && !compares)
+                    || (tokens.get(i - 1).is("IN") && tokens.get(i).isName())
+                    || hidesWord) {
+                return false;
+            }
+        }
+        return statement.verb().equals("SELECT") || statement.verb().equals("VALUES");
     }
 
     private static void check(SqlText statement) {

@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 
 /**
  * Classifies pragmas. Callers share SQLite connections, so the effect of a pragma on a connection must not outlast the
- * transaction. Each pragma is either honoured, accepted without effect because the caller loses no guarantee, or
- * refused. Unlike SQLite, this class also refuses unknown names.
+ * transaction. Each pragma is honoured, accepted without effect because the caller loses no guarantee, ignored with a
+ * warning, or refused. A pragma that any release has accepted is never refused.
  */
 public final class Pragmas {
     public static final String FOREIGN_KEYS = "foreign_keys";
@@ -57,6 +57,14 @@ public final class Pragmas {
     /** The pragmas that respond to a new value with the value that is in effect, as in SQLite. */
     private static final Set<String> RESPONDING = names("journal_mode locking_mode mmap_size");
 
+    /** The other pragmas that read the database if they have no value. */
+    private static final Set<String> OF_DATABASE =
+            names("application_id data_version freelist_count page_count schema_version user_version");
+
+    /** The pragmas of {@link #FIXED} whose other values are ignored with a warning, and not refused. */
+    private static final Set<String> IGNORED = names(
+            "cell_size_check count_changes encoding legacy_file_format locking_mode trusted_schema wal_checkpoint");
+
     /** The values that SQLite would report for the shared connection, but that are different for the database. */
     private static final Map<String, String> READINGS = Map.of(
             "data_version", "SELECT batch AS data_version FROM paxos_format",
@@ -68,7 +76,7 @@ public final class Pragmas {
      * A pragma that callers cannot change.
      *
      * @param accepted a pattern for the values that are already in effect
-     * @param reason why other values are refused, and what to do instead
+     * @param reason why other values have no effect, and what to do instead
      */
     private record Fixed(String accepted, String reason) {
         static Fixed off(String reason) {
@@ -141,19 +149,23 @@ public final class Pragmas {
         List<Token> tokens = statement.tokens();
         int at = ParsedStatement.word(tokens, 2).equals(".") ? 3 : 1;
         String name = ParsedStatement.word(tokens, at);
+        boolean hasValue = tokens.size() > at + 1;
         if (!isKnown(name)) {
-            throw ParsedStatement.refused(
-                    statement, "there is no such pragma: check its spelling against PRAGMA pragma_list, or remove it");
+            String advice = "there is no such pragma: check its spelling against PRAGMA pragma_list, or remove it";
+            if (hasValue || at >= tokens.size() || !tokens.get(at).isName()) {
+                throw ParsedStatement.refused(statement, advice);
+            }
+            return ignored(statement, name, advice);
         } else if (QUERIES.contains(name)) {
-            return query(statement.text());
+            return pragma(Kind.QUERY, statement.text(), "", "", false);
         } else if (MAINTENANCE.contains(name)) {
-            return query(NO_OP);
-        } else if (tokens.size() == at + 1) {
+            return constant(NO_OP);
+        } else if (!hasValue) {
             return reading(statement, name);
         } else if (STORED.contains(name)
                 && at > 1
                 && !ParsedStatement.word(tokens, 1).equals("main")) {
-            throw ParsedStatement.refused(statement, "only the database main has a " + name);
+            return ignored(statement, name, "only the database main has a " + name);
         }
         String value = tokens.stream()
                 .skip(at + 2L)
@@ -165,42 +177,58 @@ public final class Pragmas {
 
     private static ParsedStatement reading(SqlText statement, String name) {
         if (SETTINGS.contains(name)) {
-            return new ParsedStatement(Kind.SETTING, statement.text(), name, "", false);
+            return pragma(Kind.SETTING, statement.text(), name, "", false);
         } else if (name.equals("wal_checkpoint")) {
-            return query(NO_OP); // The default mode is PASSIVE, which promises nothing.
+            return constant(NO_OP); // The default mode is PASSIVE, which promises nothing.
         }
-        return new ParsedStatement(Kind.QUERY, READINGS.getOrDefault(name, statement.text()), name, "", false);
+        return pragma(Kind.QUERY, READINGS.getOrDefault(name, statement.text()), name, "", !OF_DATABASE.contains(name));
     }
 
     private static ParsedStatement assignment(SqlText statement, String name, String value) {
         if (SETTINGS.contains(name)) {
-            return new ParsedStatement(Kind.SETTING, statement.text(), name, flag(statement, value), false);
+            return pragma(Kind.SETTING, statement.text(), name, flag(statement, value), false);
         } else if (STORED.contains(name)) {
             if (!value.matches("[+-]?([0-9]{1,10}|0[xX][0-9a-fA-F]{1,8})")) {
                 throw ParsedStatement.refused(statement, name + " must be a 32-bit integer");
             }
-            return new ParsedStatement(Kind.MAINTENANCE, "PRAGMA main." + name + "=" + value, name, value, false);
+            return pragma(Kind.MAINTENANCE, "PRAGMA main." + name + "=" + value, name, value, false);
         } else if (name.equals(QUERY_ONLY)) {
             // The session handles this pragma and the next one. Their kind and text matter only if a client of an
             // earlier version sends them to a member, which must then refuse query_only=ON.
             String on = flag(statement, value);
-            return new ParsedStatement(on.equals("1") ? Kind.SETTING : Kind.QUERY, NO_OP, name, on, false);
+            return pragma(on.equals("1") ? Kind.SETTING : Kind.QUERY, NO_OP, name, on, false);
         } else if (name.equals(BUSY_TIMEOUT)) {
             if (!value.matches("[+-]?[0-9]{1,10}")) {
-                throw ParsedStatement.refused(statement, name + " must be a number of milliseconds");
+                return ignored(statement, name, "its value must be a number of milliseconds");
             }
-            return new ParsedStatement(Kind.QUERY, "PRAGMA " + name, name, value, false);
+            return pragma(Kind.QUERY, "PRAGMA " + name, name, value, false);
         }
         Fixed fixed = FIXED.get(name);
-        if (fixed != null && !SqlText.folded(value).matches(fixed.accepted())) {
-            throw ParsedStatement.refused(
-                    statement, "this pragma or value is not supported, because " + fixed.reason());
+        if (fixed == null || SqlText.folded(value).matches(fixed.accepted())) {
+            return constant(inPlaceOf(name));
+        } else if (IGNORED.contains(name)) {
+            return ignored(statement, name, fixed.reason());
         }
-        return query(RESPONDING.contains(name) ? "PRAGMA " + name : NO_OP);
+        throw ParsedStatement.refused(statement, "this pragma or value is not supported, because " + fixed.reason());
     }
 
-    private static ParsedStatement query(String text) {
-        return new ParsedStatement(Kind.QUERY, text, "", "", false);
+    /** {@return the statement that runs in place of a pragma whose value has no effect} */
+    private static String inPlaceOf(String name) {
+        return RESPONDING.contains(name) ? "PRAGMA " + name : NO_OP;
+    }
+
+    private static ParsedStatement pragma(Kind kind, String text, String name, String value, boolean readsNoTable) {
+        return new ParsedStatement(
+                kind, text, name, value, false, ParsedStatement.countsChanges(text), false, readsNoTable, "");
+    }
+
+    private static ParsedStatement constant(String text) {
+        return pragma(Kind.QUERY, text, "", "", true);
+    }
+
+    private static ParsedStatement ignored(SqlText statement, String name, String reason) {
+        String warning = statement.shown() + " is ignored, because " + reason;
+        return new ParsedStatement(Kind.QUERY, inPlaceOf(name), name, "", false, false, false, true, warning);
     }
 
     private static String flag(SqlText statement, String value) {

@@ -3,6 +3,7 @@ package dev.multipaxos.sql.text;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 
 /**
  * A SQL statement's original text and its tokens. Like SQLite's tokenizer, it recognizes comments, quoted names and
@@ -10,6 +11,7 @@ import java.util.Locale;
  */
 public record SqlText(String text, List<Token> tokens) {
     private static final int FINGERPRINT_CHARS_MAX = 1 << 10;
+    private static final Set<String> BEFORE_TABLE = Set.of("from", "join", "into", "update", "table", ".");
 
     public enum Kind {
         /** A keyword, or a name without quotes. */
@@ -234,6 +236,30 @@ public record SqlText(String text, List<Token> tokens) {
     public static String shown(String sql) {
         String line = sql.substring(0, Math.min(sql.length(), 4_000)).strip().replaceAll("\\s+", " ");
         return line.length() > 160 ? line.substring(0, 160) + "…" : line;
+    }
+
+    /**
+     * {@return a statement for a message, shortened, without comments, and with a question mark for each literal} SQLite
+     * may take a double-quoted name for a string, so such a name is shown only where it must be that of a table.
+     */
+    public static String withoutValues(String sql) {
+        StringBuilder shown = new StringBuilder();
+        for (SqlText statement : statements(sql.substring(0, Math.min(sql.length(), 4_000)))) {
+            Token previous = null;
+            for (Token token : statement.tokens()) {
+                boolean namesTable = previous != null && BEFORE_TABLE.contains(folded(previous.text()));
+                boolean isValue = switch (token.kind()) {
+                    case TEXT -> true;
+                    case QUOTED -> statement.text().charAt(token.offset()) == '"' && !namesTable;
+                    case WORD, OTHER -> Character.isDigit(token.text().charAt(0));
+                };
+                int before = Math.min(token.offset(), statement.text().length()) - 1;
+                shown.append(before >= 0 && statement.text().charAt(before) <= ' ' ? " " : "");
+                shown.append(isValue ? "?" : token.kind() == Kind.QUOTED ? quoted(token.text()) : token.text());
+                previous = token;
+            }
+        }
+        return shown(shown.toString().replaceAll("[\\p{Cc}\\p{Z}]", " "));
     }
 
     /** {@return a hash of the start of a statement, without its digits and string literals} */

@@ -28,7 +28,8 @@ class RepeatableStatementsTest {
         }
         try (Workspace workspace = new Workspace(directory.resolve("db-1"))) {
             workspace.begin(false, false);
-            assertThat(workspace.volatileViews()).containsExactlyInAnyOrder("age", "report");
+            assertThat(workspace.isVolatile(ParsedStatement.of("SELECT * FROM report"), 0))
+                    .isTrue();
             assertThat(workspace.isVolatile(ParsedStatement.of("INSERT INTO event(token) VALUES(?)"), 1))
                     .isFalse();
             assertThat(workspace.isVolatile(ParsedStatement.of("SELECT * FROM event"), 0))

@@ -45,19 +45,19 @@ class RebuildPolicyTest {
     void page_splits_after_a_rebuild_cause_the_next_one_much_later_but_deletions_at_once() {
         policy.rebuilt(measure(200, 100), 100 * MIB, 0, SECOND);
         measure(133, 101);
-        assertThat(policy.due(60 * SECOND)).isNull();
-        assertThat(policy.due(HOUR)).isNotNull();
+        assertThat(policy.due(0, 60 * SECOND)).isNull();
+        assertThat(policy.due(0, HOUR)).isNotNull();
         measure(133, 90);
-        assertThat(policy.due(2 * SECOND)).isNotNull();
+        assertThat(policy.due(0, 2 * SECOND)).isNotNull();
     }
 
     @Test
     void a_rebuild_without_gain_is_repeated_only_if_the_file_gets_worse() {
         policy.rebuilt(measure(200, 100), 199 * MIB, 0, SECOND);
         measure(200, 100);
-        assertThat(policy.due(HOUR)).isNull();
+        assertThat(policy.due(0, HOUR)).isNull();
         measure(200, 70);
-        assertThat(policy.due(HOUR)).isNotNull();
+        assertThat(policy.due(0, HOUR)).isNotNull();
     }
 
     @Test

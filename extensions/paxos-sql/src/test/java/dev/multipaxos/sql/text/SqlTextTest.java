@@ -26,6 +26,16 @@ class SqlTextTest {
     }
 
     @Test
+    void a_statement_without_its_values_has_no_literal_comment_or_line_break() {
+        assertThat(
+                        SqlText.withoutValues(
+                                "UPDATE \"card\" /* of Ada */ SET pin = 4711,\n[a\u0085b] = x'00ff', c = \"Ada\" WHERE d IN ('a''b', .5)"))
+                .isEqualTo("UPDATE \"card\" SET pin = ?, \"a b\" = x?, c = ? WHERE d IN (?, .?)");
+        assertThat(SqlText.withoutValues("SELECT '" + "secret".repeat(1_000) + "'"))
+                .isEqualTo("SELECT ?");
+    }
+
+    @Test
     void an_unterminated_quote_extends_to_the_end_of_the_script() {
         assertThat(SqlText.statements("SELECT 'a; b").get(0).tokens()).hasSize(2);
         assertThat(SqlText.statements("SELECT [a; b").get(0).tokens()).hasSize(2);

@@ -1,0 +1,100 @@
+package dev.multipaxos.sql.store;
+
+import dev.multipaxos.sql.proto.SqlProto.Failure;
+import dev.multipaxos.sql.sqlite.SqlFailure;
+
+/**
+ * Bounds the native memory of a member's readers and open result sets. The driver's build of SQLite keeps no memory
+ * statistics, so each of them reserves what it can use at most. Thread-safe.
+ *
+ * <p>A page cache takes at most a seventh of what remains of the first half of the limit. The first few readers thus get large
+ * caches, and the second half is left for hundreds of readers with the smallest cache.
+ */
+final class ReadMemory {
+    private static final long LIMIT_BYTES = 512 << 20;
+    private static final long CONNECTION_BYTES = 192 << 10; // without its page cache
+    private static final long CACHE_BYTES_MIN = 128 << 10;
+    private static final long CACHE_BYTES_MAX = 32 << 20;
+
+    private long reservedBytes;
+
+    /** The reservations of one connection. After {@link #close}, its methods have no effect on the member's total. */
+    final class Account {
+        private long bytes;
+        private long cacheBytes = CACHE_BYTES_MIN;
+        private boolean closed;
+
+        /** Chooses and reserves the size of the page cache for the next query, and returns it. */
+        long resizeCache() {
+            synchronized (ReadMemory.this) {
+                long share = Math.max(CACHE_BYTES_MIN, (LIMIT_BYTES / 2 + cacheBytes - reservedBytes) / 7);
+                long size = Math.min(CACHE_BYTES_MAX, Long.highestOneBit(share));
+                add(size - cacheBytes);
+                cacheBytes = size;
+                return size;
+            }
+        }
+
+        /**
+         * Reserves memory.
+         *
+         * @throws SqlFailure if it would exceed the limit
+         */
+        void reserve(long more) {
+            synchronized (ReadMemory.this) {
+                if (reservedBytes + more > LIMIT_BYTES) {
+                    throw new SqlFailure(
+                            Failure.Kind.OVERLOADED,
+                            "the read is refused, because " + describe() + ". Close result sets and end read-only"
+                                    + " transactions that are no longer needed, and try again");
+                }
+                add(more);
+            }
+        }
+
+        void release(long less) {
+            add(-less);
+        }
+
+        void close() {
+            synchronized (ReadMemory.this) {
+                add(-bytes);
+                closed = true;
+            }
+        }
+
+        private void add(long more) {
+            synchronized (ReadMemory.this) {
+                if (!closed) {
+                    bytes += more;
+                    reservedBytes += more;
+                }
+            }
+        }
+    }
+
+    /**
+     * Reserves the memory of a new connection.
+     *
+     * @param mayRefuse false for the library's own reads, which callers must not be able to prevent
+     * @throws SqlFailure if it would exceed the limit
+     */
+    Account open(boolean mayRefuse) {
+        Account account = new Account();
+        if (mayRefuse) {
+            account.reserve(CONNECTION_BYTES + CACHE_BYTES_MIN);
+        } else {
+            account.add(CONNECTION_BYTES + CACHE_BYTES_MIN);
+        }
+        return account;
+    }
+
+    synchronized boolean isNearlyExhausted() {
+        return reservedBytes > LIMIT_BYTES / 10 * 9;
+    }
+
+    synchronized String describe() {
+        return "open SQL reads and result sets hold " + (reservedBytes >> 20) + " MiB of the member's "
+                + (LIMIT_BYTES >> 20) + " MiB of native memory for reads";
+    }
+}

@@ -1,0 +1,108 @@
+package dev.multipaxos.sql;
+
+import static dev.multipaxos.sql.JdbcCluster.assertState;
+import static dev.multipaxos.sql.JdbcCluster.query;
+import static dev.multipaxos.sql.JdbcCluster.update;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Consistency;
+import dev.multipaxos.NodeHealth;
+import dev.multipaxos.sql.JdbcCluster.Route;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.SQLTransientException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the member's limit for the native memory of readers and result sets that callers leave open. */
+class ReadMemoryTest {
+    private final List<Connection> connections = new ArrayList<>();
+    private JdbcCluster cluster;
+
+    @BeforeEach
+    void start(@TempDir Path directory) {
+        cluster = new JdbcCluster(directory, 1);
+        cluster.leader().migrate("1", "CREATE TABLE t(n); INSERT INTO t VALUES(3), (2), (1)");
+    }
+
+    @AfterEach
+    void stop() throws SQLException {
+        closeConnections();
+        cluster.close();
+    }
+
+    private void closeConnections() throws SQLException {
+        for (Connection connection : connections) {
+            connection.close();
+        }
+    }
+
+    private Connection readOnly(Route route) throws SQLException {
+        Connection connection = cluster.connect(route);
+        connections.add(connection);
+        connection.setReadOnly(true);
+        connection.setAutoCommit(false);
+        return connection;
+    }
+
+    private NodeHealth health() {
+        return cluster.leader().node().status().health();
+    }
+
+    @Test
+    void result_sets_that_sort_are_refused_past_the_limit_until_others_are_closed() throws SQLException {
+        List<Connection> readers = List.of(readOnly(Route.REMOTE), readOnly(Route.LEADER), readOnly(Route.LEADER));
+        List<ResultSet> open = new ArrayList<>();
+        SQLException refusal = assertState("53000", () -> {
+            while (open.size() < 700) {
+                Statement statement = readers.get(open.size() % 3).createStatement();
+                statement.setFetchSize(1);
+                open.add(statement.executeQuery("SELECT n FROM t ORDER BY n"));
+            }
+        });
+        assertThat((Throwable) refusal)
+                .isInstanceOf(SQLTransientException.class)
+                .hasMessageContaining("512 MiB");
+        assertThat(open).hasSizeGreaterThan(256);
+        assertThat(health().has(NodeHealth.Reason.STORE_BLOCKED)).isTrue();
+        for (ResultSet rows : open) {
+            assertThat(JdbcCluster.rows(rows)).isEqualTo("1 2 3");
+        }
+        assertThat(query(readers.get(0), "SELECT count(*) FROM t")).isEqualTo("3");
+        assertThat(health().has(NodeHealth.Reason.STORE_BLOCKED)).isFalse();
+    }
+
+    @Test
+    @Tag("slow")
+    void readers_are_refused_past_the_limit_while_writes_and_snapshots_continue() throws SQLException {
+        List<Long> cacheKib = new ArrayList<>();
+        assertState("53000", () -> {
+            while (connections.size() < 2_000) {
+                Connection reader = readOnly(Route.LEADER);
+                query(reader, "SELECT n FROM t");
+                cacheKib.add(-Long.parseLong(query(reader, "PRAGMA cache_size")));
+            }
+        });
+        assertThat(cacheKib).hasSizeGreaterThan(800).startsWith(32L << 10);
+        assertThat(cacheKib.stream().mapToLong(kib -> kib).sum()).isLessThan(384 << 10);
+        try (Connection writer = cluster.connect(Route.REMOTE)) {
+            assertState("53000", () -> query(writer, "SELECT n FROM t"));
+            assertThat(update(writer, "INSERT INTO t VALUES(4)")).isOne();
+        }
+        assertThat(cluster.leader().node().snapshot().join()).isPositive();
+        Connection refused = connections.get(connections.size() - 1);
+        connections.get(0).commit();
+        assertThat(query(refused, "SELECT count(*) FROM t")).isEqualTo("4");
+        closeConnections();
+        assertThat(cluster.leader().query(Consistency.LOCAL, "SELECT n FROM t")).hasSize(4);
+        assertThat(health().problems()).noneMatch(problem -> problem.reason() == NodeHealth.Reason.STORE_BLOCKED);
+    }
+}
