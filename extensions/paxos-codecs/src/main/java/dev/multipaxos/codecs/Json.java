@@ -26,8 +26,9 @@ import java.util.function.Consumer;
  * are sorted, so every member writes the same bytes. A codec throws {@link IllegalArgumentException} on invalid input,
  * which includes unknown fields: a member that ignored a part of a command would diverge from the others.
  *
- * <p>A command or query is refused with {@link dev.multipaxos.PaxosException.NotExecuted} if it would be decoded as a
- * different value. Use {@link Since} to keep a new field or type out of the log until every member knows it.
+ * <p>A command or query is refused with {@link dev.multipaxos.PaxosException.NotExecuted} if decoding would lose or
+ * change its content. In a field of type {@code Object}, a value may arrive in another class: a {@code UUID} as a
+ * string, for example. Use {@link Since} to keep a new field or type out of the log until every member knows it.
  */
 public final class Json {
     private Json() {}

@@ -1,8 +1,14 @@
 package dev.multipaxos.codecs;
 
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
 import java.io.IOException;
 import java.lang.reflect.Field;
+import java.math.BigDecimal;
 import java.net.URL;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -28,9 +34,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Compares a proposed value with its decoded copy, field by field. It does not rely on the application's {@code equals}
  * methods, which may be missing or may ignore fields. Collections may differ in their implementation, and sets and maps
- * in their order. An instance is used for one comparison, by one thread.
+ * in their order. A value may become a plain JSON value if that converts back to it (decision 0076). An instance is
+ * used for one comparison, by one thread.
  */
 final class ValueComparison {
+    /** Reads plain values, whatever the application has configured in its own mapper. */
+    private static final ObjectReader PLAIN = new ObjectMapper().readerFor(Object.class);
+
+    private static final ObjectReader ALL_DIGITS = PLAIN.with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS);
+
     private final ObjectMapper mapper;
     private final ClassFields classFields;
     // The decoded object with which each mutable object was last compared. Jackson can encode cycles of such objects.
@@ -47,10 +59,17 @@ final class ValueComparison {
     Difference compare(@Nullable Object proposed, @Nullable Object decoded) throws IOException {
         if (proposed == decoded) {
             return null;
-        } else if (proposed == null || decoded == null) {
-            return Difference.of(proposed, decoded);
+        } else if (proposed == null) {
+            return Difference.of(null, decoded);
+        } else if (proposed instanceof JsonNode || decoded instanceof JsonNode) {
+            return proposed.equals(decoded) ? null : compare(withoutNodes(proposed), withoutNodes(decoded));
+        } else if (decoded == null || becamePlain(proposed, decoded)) {
+            return compareConverted(proposed, decoded);
         } else if (proposed instanceof String || proposed instanceof Long || proposed instanceof Integer) {
             return proposed.equals(decoded) ? null : Difference.of(proposed, decoded);
+        } else if (proposed instanceof BigDecimal one && decoded instanceof BigDecimal other) {
+            // The conversion through a Double can add a zero, as in 1.0E-5, but it must not remove one.
+            return one.compareTo(other) == 0 && one.scale() <= other.scale() ? null : Difference.of(one, other);
         } else if (proposed instanceof Optional<?> one && decoded instanceof Optional<?> other) {
             return compare(one.orElse(null), other.orElse(null));
         } else if (proposed instanceof AtomicReference<?> one && decoded instanceof AtomicReference<?> other) {
@@ -71,6 +90,41 @@ final class ValueComparison {
             return difference != null ? difference : compare(one.getValue(), other.getValue());
         }
         return areEqual(proposed, decoded) ? null : Difference.of(proposed, decoded);
+    }
+
+    private static @Nullable Object withoutNodes(@Nullable Object value) throws IOException {
+        if (value instanceof JsonNode tree) {
+            return tree.isMissingNode() ? null : PLAIN.readValue(tree);
+        }
+        return value;
+    }
+
+    /** {@return whether a value of another class was decoded as a string, number, boolean, list or map} */
+    private static boolean becamePlain(Object proposed, Object decoded) {
+        if (proposed instanceof Collection<?> || proposed instanceof Map<?, ?>) {
+            return false;
+        }
+        return !proposed.getClass().isInstance(decoded)
+                && (decoded instanceof String
+                        || decoded instanceof Number
+                        || decoded instanceof Boolean
+                        || decoded instanceof List<?>
+                        || decoded instanceof Map<?, ?>);
+    }
+
+    /** Converts a plain value back to the class of the proposed value, and compares the result. */
+    private @Nullable Difference compareConverted(Object proposed, @Nullable Object plain) throws IOException {
+        Difference difference;
+        try {
+            Object copy = mapper.readValue(mapper.writeValueAsBytes(plain), proposed.getClass());
+            difference = copy == null ? Difference.of(proposed, plain) : compare(proposed, copy);
+        } catch (JsonProcessingException unreadable) {
+            // The application need not be able to read this class, so only what Jackson writes can be compared.
+            Object written = ALL_DIGITS.readValue(mapper.writeValueAsBytes(proposed));
+            difference =
+                    proposed.getClass().isInstance(written) ? Difference.of(proposed, plain) : compare(written, plain);
+        }
+        return difference != null && difference.path().isEmpty() ? Difference.of(proposed, plain) : difference;
     }
 
     private static boolean areEqual(Object proposed, Object decoded) {
@@ -100,7 +154,12 @@ final class ValueComparison {
             }
         }
         for (Field field : fields) {
-            Difference difference = compare(read(field, proposed), read(field, decoded));
+            Object value = read(field, proposed);
+            Object copy = read(field, decoded);
+            // Null stands for an empty Optional only where the declared type does not promise one.
+            Difference difference = value != null && copy == null && field.getType() != Object.class
+                    ? Difference.of(value, null)
+                    : compare(value, copy);
             if (difference != null) {
                 return difference.below("." + field.getName());
             }
@@ -140,7 +199,7 @@ final class ValueComparison {
             return compareMaps(one, other);
         } else if (proposed instanceof Collection<?> one
                 && decoded instanceof Collection<?> other
-                && one instanceof Set == other instanceof Set
+                && (one instanceof Set || !(other instanceof Set))
                 && one.size() == other.size()) {
             return one instanceof Set ? compareSets(one, other) : compareInOrder(one, other);
         }
@@ -219,7 +278,11 @@ final class ValueComparison {
     private List<Entry> sortedByText(List<Entry> entries) throws IOException {
         IdentityHashMap<Entry, String> texts = new IdentityHashMap<>();
         for (Entry entry : entries) {
-            texts.put(entry, mapper.writeValueAsString(entry.key()));
+            // A key must sort like its plain copy, which may order its fields or write its digits differently.
+            String text = mapper.writeValueAsString(entry.key());
+            try (JsonParser parser = mapper.createParser(text)) {
+                texts.put(entry, mapper.writeValueAsString(PLAIN.readValue(parser)) + " " + text);
+            }
         }
         return entries.stream().sorted(Comparator.comparing(texts::get)).toList();
     }

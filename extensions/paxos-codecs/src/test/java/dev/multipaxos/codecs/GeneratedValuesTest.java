@@ -29,10 +29,10 @@ class GeneratedValuesTest {
     private static final int SEEDS = Integer.getInteger("json.seeds", 150);
     private static final int VALUES_PER_TYPE = 8;
 
-    private static final class Describing implements StateMachine<Object, String> {
+    private record Describing(boolean isExact) implements StateMachine<Object, String> {
         @Override
         public String apply(Context at, Object command) {
-            return describe(command);
+            return describe(command, isExact);
         }
 
         @Override
@@ -65,7 +65,8 @@ class GeneratedValuesTest {
         List<String> faults = new ArrayList<>();
         for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
             Kind kind = new ValueGenerator(seed).command();
-            try (PaxosNode<Object, String> node = PaxosNode.builder(new Describing(), codec(kind), Codec.utf8())
+            try (PaxosNode<Object, String> node = PaxosNode.builder(
+                            new Describing(kind.isExact()), codec(kind), Codec.utf8())
                     .member(1, Membership.of("1=one:1"))
                     .storage(new MemoryStorage())
                     .transport(new LocalNetwork(seed).transport(1))
@@ -74,7 +75,7 @@ class GeneratedValuesTest {
                     Object command = kind.values().get();
                     String fault = fault(node, kind, command);
                     if (fault != null) {
-                        faults.add("seed " + seed + ": " + describe(command) + fault);
+                        faults.add("seed " + seed + ": " + describe(command, true) + fault);
                         break;
                     }
                 }
@@ -86,7 +87,7 @@ class GeneratedValuesTest {
     private static @Nullable String fault(PaxosNode<Object, String> node, Kind kind, Object command) {
         try {
             String applied = node.propose(command).join();
-            return applied.equals(describe(command)) ? null : " was applied as " + applied;
+            return applied.equals(describe(command, kind.isExact())) ? null : " was applied as " + applied;
         } catch (CompletionException e) {
             Throwable refusal = e.getCause();
             boolean isJustified = !kind.isExact()

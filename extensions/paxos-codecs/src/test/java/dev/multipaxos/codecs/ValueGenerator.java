@@ -246,33 +246,44 @@ final class ValueGenerator {
         return Instant.ofEpochSecond(random.nextLong(4_000_000_000L), oneOf(0, random.nextInt(1_000_000_000)));
     }
 
-    /** {@return a text that is equal for two generated values only if a state machine cannot tell them apart} */
-    static String describe(Object value) {
+    /**
+     * {@return a text that is equal for two generated values only if a state machine cannot tell them apart}
+     *
+     * @param isExact false to omit what a field of type Object, Number or Collection does not declare: the class of a
+     *     number, an instant or a point, and whether a collection is a set
+     */
+    static String describe(Object value, boolean isExact) {
         if (value instanceof Box<?> box) {
-            return "Box(" + describe(box.content()) + ")";
+            return "Box(" + describe(box.content(), isExact) + ")";
         } else if (value instanceof Pair<?, ?> pair) {
-            return "Pair(" + describe(pair.first()) + ", " + describe(pair.second()) + ")";
+            return "Pair(" + describe(pair.first(), isExact) + ", " + describe(pair.second(), isExact) + ")";
         } else if (value instanceof Holder<?> holder) {
-            return "Holder(" + describe(holder.content) + ")";
+            return "Holder(" + describe(holder.content, isExact) + ")";
         } else if (value instanceof Expiring expiring) {
             return "Expiring" + Arrays.asList(expiring.ttlSeconds, expiring.owner, expiring.note);
         } else if (value instanceof Booking booking) {
             return booking.getClass().getSimpleName() + booking.cents;
         } else if (value instanceof Optional<?> optional) {
-            return "Optional(" + describe(optional.orElse(null)) + ")";
+            return "Optional(" + describe(optional.orElse(null), isExact) + ")";
         } else if (value instanceof Map<?, ?> map) {
-            return "Map" + describe(map.entrySet());
+            return "Map" + describe(map.entrySet(), isExact);
         } else if (value instanceof Map.Entry<?, ?> entry) {
-            return describe(entry.getKey()) + "=" + describe(entry.getValue());
+            return describe(entry.getKey(), isExact) + "=" + describe(entry.getValue(), isExact);
         } else if (value instanceof Collection<?> all) {
-            Stream<String> texts = all.stream().map(ValueGenerator::describe);
-            return all instanceof Set && !(all instanceof SortedSet)
+            Stream<String> texts = all.stream().map(element -> describe(element, isExact));
+            return (all instanceof Set || !isExact) && !(all instanceof SortedSet)
                     ? texts.sorted().collect(Collectors.joining(", ", "{", "}"))
                     : texts.collect(Collectors.joining(", ", "[", "]"));
         } else if (value instanceof Bytes bytes) {
             return "Bytes" + Arrays.toString(bytes.toArray());
         } else if (value instanceof Date date) {
             return date.getClass().getSimpleName() + date.toInstant();
+        } else if (!isExact && value instanceof Number number && Double.isFinite(number.doubleValue())) {
+            return new BigDecimal(number.toString()).stripTrailingZeros().toString();
+        } else if (!isExact && (value instanceof Number || value instanceof Instant || value instanceof String)) {
+            return "'" + value + "'";
+        } else if (!isExact && value instanceof Point) {
+            return "Map{}";
         }
         return value == null ? "null" : value.getClass().getSimpleName() + Arrays.deepToString(new Object[] {value});
     }
