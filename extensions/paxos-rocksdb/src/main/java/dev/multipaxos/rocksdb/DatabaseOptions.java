@@ -4,14 +4,29 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.rocksdb.AbstractNativeReference;
 import org.rocksdb.Cache;
 import org.rocksdb.DBOptions;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.WriteOptions;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Creates and owns the native options of one database: defaults, the application's settings, and required values. */
 final class DatabaseOptions implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(DatabaseOptions.class);
+    private static final Set<String> WARNED = ConcurrentHashMap.newKeySet(); // options, across all stores
+
+    /** RocksDB's Java API cannot remove a row cache once it is set. */
+    private final class WithoutRowCache extends DBOptions {
+        @Override
+        public DBOptions setRowCache(Cache cache) {
+            warnIgnored("setRowCache", "RocksDB could not delete ranges of keys with it");
+            return this;
+        }
+    }
+
     private final RocksStore store;
     private final RocksMemory.Native memory;
     private final List<AbstractNativeReference> owned = new ArrayList<>();
@@ -42,7 +57,7 @@ final class DatabaseOptions implements AutoCloseable {
     /** Creates the options of the database. Call this before those of its column families are created. */
     DBOptions general() {
         int cores = Runtime.getRuntime().availableProcessors();
-        DBOptions options = own(new DBOptions())
+        DBOptions options = own(new WithoutRowCache())
                 // All databases share RocksDB's background threads. RocksDB uses a quarter of these threads for
                 // flushes. With fewer than four, one long compaction would hold up those of level 0, and stall writes.
                 .setMaxBackgroundJobs(Math.max(store.isHosted() ? 8 : 4, cores))
@@ -98,6 +113,12 @@ final class DatabaseOptions implements AutoCloseable {
     void refuseIf(boolean isSet, String option, String reason) {
         if (isSet) {
             throw new IllegalArgumentException(store + " does not support " + option + ", because " + reason);
+        }
+    }
+
+    void warnIgnored(String option, String reason) {
+        if (!store.isScratch() && WARNED.add(option)) {
+            LOG.warn("{} ignores {}, because {}. Remove that option. This is logged once", store, option, reason);
         }
     }
 

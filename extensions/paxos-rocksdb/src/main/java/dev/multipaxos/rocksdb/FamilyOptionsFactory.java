@@ -7,7 +7,6 @@ import java.util.Objects;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractComparator;
 import org.rocksdb.BlockBasedTableConfig;
@@ -21,17 +20,13 @@ import org.rocksdb.IndexType;
 import org.rocksdb.MergeOperator;
 import org.rocksdb.NativeComparatorWrapper;
 import org.rocksdb.SkipListMemTableConfig;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Creates the options of a database's column families, from the library's defaults, the application's function and the
  * stored OPTIONS file. The {@link DatabaseOptions} own the native objects.
  */
 final class FamilyOptionsFactory {
-    private static final Logger LOG = LoggerFactory.getLogger(FamilyOptionsFactory.class);
     private static final int BLOOM_BITS_PER_KEY = 10;
-    private static final Set<String> WARNED = ConcurrentHashMap.newKeySet(); // options, across all stores
 
     /** The options of a column family, and whether commands may merge into it. */
     record Family(ColumnFamilyOptions options, KeyOrder order, boolean isMergeable) {}
@@ -66,8 +61,11 @@ final class FamilyOptionsFactory {
         Set<String> changes = database.changes(options, () -> store.customize(name, options));
         refuseUnsafe(options);
         boolean isMergeable = options.hasMergeOperator();
-        if (!store.isScratch()) {
-            checkOnScratch(name, options, changes);
+        if (!store.isScratch() && checkOnScratch(name, options, changes) == null && isMergeable) {
+            isMergeable = false;
+            database.warnIgnored(
+                    "the name of the merge operator in " + options.rememberedSettings(),
+                    "RocksDB has no such operator");
         }
         AbstractComparator custom = options.customComparator();
         if (custom == null) {
@@ -113,7 +111,9 @@ final class FamilyOptionsFactory {
         database.refuseIf(options.inplaceUpdateSupport(), "setInplaceUpdateSupport", "a view must not change");
     }
 
-    private void checkOnScratch(String name, FamilyOptions options, Set<String> changes) throws IOException {
+    /** {@return the merge operator that RocksDB uses with these options; null if there is none} */
+    private @Nullable MergeOperatorId checkOnScratch(String name, FamilyOptions options, Set<String> changes)
+            throws IOException {
         MergeOperatorId recorded = stored.mergeOperator(name);
         if (recorded != null && !options.hasMergeOperator()) {
             // A later release of the application may have added the operator, and then have been rolled back.
@@ -131,10 +131,7 @@ final class FamilyOptionsFactory {
                             + " to use another one, copy the rows to a new column family",
                     null);
         }
-        database.refuseIf(
-                options.hasMergeOperator() && effective == null,
-                "the name in " + options.rememberedSettings(),
-                "RocksDB has no such merge operator");
+        return effective;
     }
 
     /**
@@ -213,12 +210,9 @@ final class FamilyOptionsFactory {
     }
 
     private void warnIf(boolean isSet, String option) {
-        if (isSet && !store.isScratch() && WARNED.add(option)) {
-            LOG.warn(
-                    "{} ignores {} in column families with a custom comparator, because it could make rows unreadable."
-                            + " Remove that option from withFamilyOptions. This is logged once",
-                    store,
-                    option);
+        if (isSet) {
+            database.warnIgnored(
+                    option + " in column families with a custom comparator", "it could make rows unreadable");
         }
     }
 

@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.AbstractComparator;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.CompactionStyle;
+import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.StringAppendOperator;
@@ -160,9 +161,28 @@ class RocksStoreTest {
     }
 
     @Test
-    void a_merge_operator_that_does_not_exist_is_refused() {
+    void a_merge_operator_that_does_not_exist_counts_as_none_and_cannot_replace_a_recorded_one() throws IOException {
         RocksStore store = store("a").withFamilyOptions((family, options) -> options.setMergeOperatorName("uint46add"));
-        assertThatThrownBy(new Table(store)::start).hasMessageContaining("setMergeOperatorName(uint46add)");
+        try (Table table = filled(store, 5)) {
+            assertThat(Table.summary(table.state())).startsWith("5:");
+            table.run(transaction -> assertThatThrownBy(() -> transaction.merge("default", bytes("k"), bytes("c")))
+                    .hasMessageContaining("no merge operator"));
+        }
+        try (Table corrected =
+                new Table(store.withFamilyOptions((family, options) -> options.setMergeOperatorName("uint64add")))) {
+            corrected.start();
+        }
+        assertThatThrownBy(new Table(store)::start).hasMessageContaining("uses the merge operator UInt64AddOperator");
+    }
+
+    @Test
+    void a_store_with_a_row_cache_starts_and_installs_a_snapshot() throws IOException {
+        RocksDB.loadLibrary();
+        try (LRUCache cache = new LRUCache(1 << 20);
+                Table table = filled(store("a").withOptions(options -> options.setRowCache(cache)), 5)) {
+            table.installAt(7, new ByteArrayInputStream(snapshot(table))); // This deletes a range of keys.
+            assertThat(Table.summary(table.state())).startsWith("5:");
+        }
     }
 
     @Test
