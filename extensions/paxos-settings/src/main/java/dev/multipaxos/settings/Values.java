@@ -2,6 +2,8 @@ package dev.multipaxos.settings;
 
 import dev.multipaxos.PaxosException.InvalidConfiguration;
 import dev.multipaxos.util.TypingMistake;
+import java.io.File;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -96,8 +98,12 @@ final class Values {
     }
 
     Optional<TypingMistake> mistake(String key) {
+        return get(key).flatMap(text -> mistake(key, text));
+    }
+
+    private Optional<TypingMistake> mistake(String key, String text) {
         // White space may surround the commas of a list.
-        return get(key).flatMap(text -> TypingMistake.in(text.replaceAll("\\s*,\\s*", ", ")))
+        return TypingMistake.in(text.replaceAll("\\s*,\\s*", ", "))
                 .or(() -> Optional.of(TypingMistake.BACKSLASH).filter(mistake -> lostBackslash.contains(key)));
     }
 
@@ -111,11 +117,27 @@ final class Values {
         return path(key, Path.of(""));
     }
 
-    /** {@return a path, resolved against a directory} A mistyped path is refused, unless it already holds data. */
+    /**
+     * {@return a path, resolved against a directory} A mistyped path is refused, unless it already holds data, or the
+     * mistake is only in the name of an existing directory above it.
+     */
     Path path(String key, Path base) {
         Path path = require(key, base::resolve);
-        if (!TypingMistake.holdsData(path)) {
-            refuseMistake(key);
+        if (mistake(key).isPresent() && !TypingMistake.holdsData(path)) {
+            mistake(key, newPart(require(key), base)).ifPresent(mistake -> {
+                throw invalidValue(key, mistake.advice());
+            });
+        }
+        return path;
+    }
+
+    /** {@return the text after the last existing directory} A {@link Path} would drop the slashes of a comment. */
+    private static String newPart(String path, Path base) {
+        for (int end = path.length() - 2; end > 0; end--) {
+            boolean isSeparator = path.charAt(end) == '/' || path.charAt(end) == File.separatorChar;
+            if (isSeparator && Files.isDirectory(base.resolve(path.substring(0, end + 1)))) {
+                return path.substring(end + 1);
+            }
         }
         return path;
     }

@@ -80,6 +80,20 @@ class TypingMistakesTest {
         assertThat(load("directory=" + typed).directory()).doesNotExist();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"disk #2", "$volume", "a; b"})
+    void only_the_part_of_a_path_below_its_existing_directories_can_be_mistyped(String name) throws IOException {
+        Path existing = Files.createDirectory(files.resolve(name));
+        Path data = existing.resolve("orders").resolve("1");
+        assertThat(directory(data.toString()).directory()).isEqualTo(data);
+        assertRefused(load("zone=a").overriddenBy(directory(existing + "/${POD}")), "directory", "variables");
+        assertRefused(load("zone=a").overriddenBy(directory(existing + "/orders // fast")), "directory", "comment");
+    }
+
+    private static PaxosSettings directory(String path) {
+        return PaxosSettings.from(Map.of("multipaxos.directory", path));
+    }
+
     @Test
     void a_mistyped_address_or_number_is_refused() throws IOException {
         assertRefused(load("address=${HOSTNAME}:7001"), "address", "variables");
