@@ -10,7 +10,7 @@ import dev.multipaxos.wire.CommandReader;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +36,7 @@ public final class CommandCheck implements Job {
          * Handles the result of the validation, on the event loop.
          *
          * @param pieces the accepted and the rejected commands
-         * @param leading whether this node is now the leader
+         * @param leading whether this node still leads the term in which it received the commands
          * @param leader the leader's id, or 0
          */
         void onChecked(BatchSplitter pieces, boolean leading, int leader);
@@ -96,12 +96,18 @@ public final class CommandCheck implements Job {
     private final ArrayDeque<QueuedCheck> taken = new ArrayDeque<>(); // owned by the check thread
     private final Queue<QueuedCheck> passing = new ConcurrentLinkedQueue<>();
     private volatile boolean stopping;
+    private long term; // the token of this node's term as leader, or 0; owned by the event loop
 
     public CommandCheck(Mailbox<? extends CallEvents> mailbox) {
         this.mailbox = mailbox;
     }
 
     // ---- called by the event loop
+
+    /** Sets the token of this node's term as leader. A check's result is valid only in the term that queued it. */
+    public void termChanged(long token) {
+        term = token;
+    }
 
     /** Queues commands for validation. */
     void add(
@@ -110,9 +116,10 @@ public final class CommandCheck implements Job {
             int pieceBytesMax,
             BatchSplitter.CommandValidator commandValidator,
             Receiver receiver) {
+        long queuedIn = term;
         add(isPriority, () -> {
             BatchSplitter pieces = BatchSplitter.of(commands, pieceBytesMax, commandValidator);
-            return (leading, leader) -> receiver.onChecked(pieces, leading, leader);
+            return (leading, leader) -> receiver.onChecked(pieces, leading && term == queuedIn, leader);
         });
     }
 
@@ -124,11 +131,15 @@ public final class CommandCheck implements Job {
         });
     }
 
-    /** Queues a task that must not throw. Its result is passed to the receiver on the event loop. */
-    <T> void run(boolean isPriority, Supplier<T> task, Consumer<T> receiver) {
+    /**
+     * Queues a task that must not throw. On the event loop, the receiver gets the task's result, and whether the term
+     * in which the task was queued continues.
+     */
+    <T> void run(boolean isPriority, Supplier<T> task, BiConsumer<T, Boolean> receiver) {
+        long queuedIn = term;
         add(isPriority, () -> {
             T result = task.get();
-            return (leading, leader) -> receiver.accept(result);
+            return (leading, leader) -> receiver.accept(result, term == queuedIn);
         });
     }
 

@@ -17,7 +17,6 @@ public final class LocalAdmission {
     // The size of the commands that wait for a decision. It includes the commands of expired calls, which no longer
     // count against the request budget.
     private long queuedBytes;
-    private long leaderChanges;
 
     public LocalAdmission(
             CommandAdmission<?> admission,
@@ -31,14 +30,6 @@ public final class LocalAdmission {
         this.proposals = proposals;
         this.queuedBytesMax = queuedBytesMax;
         batcher.refuseLocalCallsBy(proposals::onOverloaded);
-    }
-
-    /**
-     * Causes the state machine's decisions to be ignored for all commands that are still waiting for one. Those
-     * commands are resent to the new leader instead.
-     */
-    public void leaderChanged() {
-        leaderChanges++;
     }
 
     /** Adds a command. The call is null for a command that manages the session. */
@@ -56,13 +47,12 @@ public final class LocalAdmission {
     }
 
     private void enqueue(Command command, ProposeCall<?> call) {
-        long changesBefore = leaderChanges;
         queuedBytes += Commands.encodedBytes(command);
         call.inBatcher();
-        check.run(call.isPriority(), () -> admission.decideLocal(command.payload()), decision -> {
+        check.run(call.isPriority(), () -> admission.decideLocal(command.payload()), (decision, isSameTerm) -> {
             queuedBytes -= Commands.encodedBytes(command);
-            if (changesBefore != leaderChanges) {
-                return;
+            if (!isSameTerm) {
+                return; // The command is resent to the leader of the next term.
             }
             String refusal = decision.refusal();
             if (refusal != null) {

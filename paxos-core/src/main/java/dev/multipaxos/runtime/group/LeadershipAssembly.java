@@ -46,6 +46,7 @@ final class LeadershipAssembly {
                         calls.batcher,
                         calls.forwarder,
                         calls.localAdmission,
+                        apply.check,
                         apply.proposals,
                         protocol.reads,
                         calls.leaderCalls,

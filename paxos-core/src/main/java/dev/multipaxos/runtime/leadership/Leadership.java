@@ -6,6 +6,7 @@ import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Batcher;
 import dev.multipaxos.runtime.calls.ClientService;
+import dev.multipaxos.runtime.calls.CommandCheck;
 import dev.multipaxos.runtime.calls.ForwardedProposals;
 import dev.multipaxos.runtime.calls.Forwarder;
 import dev.multipaxos.runtime.calls.LeaderCalls;
@@ -36,6 +37,7 @@ public final class Leadership implements PendingProposals.Target {
             Batcher batcher,
             Forwarder forwarder,
             LocalAdmission localAdmission,
+            CommandCheck check,
             PendingProposals proposals,
             PendingReads reads,
             LeaderCalls leaderCalls,
@@ -77,7 +79,8 @@ public final class Leadership implements PendingProposals.Target {
     private final ForwardedProposals forwardedProposals = new ForwardedProposals();
     private int leader; // 0 if no leader is known
     private boolean leading;
-    private Ballot ballot = Ballot.ZERO; // the leader's ballot
+    private Ballot ballot = Ballot.ZERO; // the ballot of the latest known leader
+    private Ballot promised = Ballot.ZERO; // lower than that ballot if this node has missed the leader's election
     private volatile View view;
     private final LeadershipTransfers leadershipTransfers;
 
@@ -103,17 +106,19 @@ public final class Leadership implements PendingProposals.Target {
     public boolean poll() {
         boolean leads = replica.isLeader();
         int known = leads ? self : replica.leader();
-        Ballot current = leads ? replica.ballot() : replica.promised();
-        if (known == leader && leads == leading && current.equals(ballot)) {
+        Ballot current = replica.leaderBallot();
+        Ballot promisedNow = leads ? current : replica.promised();
+        if (known == leader && leads == leading && current.equals(ballot) && promisedNow.equals(promised)) {
             return false;
         }
         boolean another = known != leader;
         leader = known;
         leading = leads;
         ballot = current;
+        promised = promisedNow;
         terms.update(leads ? TermTracker.tokenOf(current) : 0);
         parts.proposals().termChanged(terms.token());
-        parts.localAdmission().leaderChanged();
+        parts.check().termChanged(terms.token());
         parts.leaderCalls().leaderChanged(leader);
         publish();
         parts.batcher().clear();
@@ -130,11 +135,10 @@ public final class Leadership implements PendingProposals.Target {
     private void announceLeaderChange() {
         if (leader != 0) {
             LOG.info(
-                    "node {}: node {} leads{}, chosen up to slot {}",
+                    "node {}: node {} leads at ballot {}, chosen up to slot {}",
                     self,
                     leader,
-                    // log the ballot only if it belongs to this leader, and not to an earlier leader
-                    ballot.node() == leader ? " at ballot " + ballot : "",
+                    ballot,
                     replica.chosenUpTo());
         }
         parts.clients().leaderChanged(leading, leader);
@@ -155,6 +159,14 @@ public final class Leadership implements PendingProposals.Target {
     /** {@return the id of the leader; 0 if none is known} */
     public int leader() {
         return leader;
+    }
+
+    /**
+     * {@return the ballot of the latest known leader} State that belongs to one term must compare this ballot. The
+     * leadership can leave and return between two calls of {@link #leader} or {@link #isLeading}.
+     */
+    public Ballot ballot() {
+        return ballot;
     }
 
     /** {@return whether this node leads} */

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.leadership;
 
+import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Call;
@@ -25,6 +26,7 @@ public final class LeadershipTransfers {
         private final TransferLeadershipCall call;
         private int from; // the leader when the request was first checked; 0 until a leader is known
         private boolean requested;
+        private Ballot requestedIn = Ballot.ZERO;
 
         LocalTransferRequest(TransferLeadershipCall call) {
             this.call = call;
@@ -156,8 +158,9 @@ public final class LeadershipTransfers {
         localTransferRequest.from = localTransferRequest.from == 0 ? leader : localTransferRequest.from;
         if (leader != localTransferRequest.from || leader == localTransferRequest.call.to()) {
             localTransferRequest.call.succeed(leader);
-        } else if (!localTransferRequest.requested) {
+        } else if (!localTransferRequest.requested || isForgotten(localTransferRequest)) {
             localTransferRequest.requested = true;
+            localTransferRequest.requestedIn = leadership.ballot();
             String problem = leadership.isLeading()
                     ? begin(localTransferRequest.call.to())
                     : sendRequest(leader, localTransferRequest);
@@ -167,6 +170,11 @@ public final class LeadershipTransfers {
         } else if (leadership.isLeading() && !replica.isHandingOver()) {
             localTransferRequest.call.refuse(failureReason(localTransferRequest.call.to()));
         }
+    }
+
+    /** {@return whether a remote leader has begun another term, in which it will never respond to the request} */
+    private boolean isForgotten(LocalTransferRequest localTransferRequest) {
+        return !leadership.isLeading() && !leadership.ballot().equals(localTransferRequest.requestedIn);
     }
 
     /**

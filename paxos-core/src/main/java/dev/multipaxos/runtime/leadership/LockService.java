@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.leadership;
 
+import dev.multipaxos.core.Ballot;
 import dev.multipaxos.runtime.calls.CallEvents;
 import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
@@ -119,7 +120,7 @@ public final class LockService {
         // From this time on, a caller is told that locks are not enabled. At the deadline, it would no longer listen.
         private final long explainNanos;
         private long id;
-        private int sentTo;
+        private Ballot sentIn = Ballot.ZERO;
         private long sentNanos;
         private boolean wasEnabled; // when the command was last sent
 
@@ -139,13 +140,13 @@ public final class LockService {
 
         @Override
         public void onWaiting(long nowNanos) {
-            int leader = parts.leadership().leader();
+            Ballot ballot = parts.leadership().ballot();
             boolean isEnabled = isEnabled();
             if (!isEnabled && parts.locks().isWanted() && nowNanos - explainNanos >= 0) {
                 end(LockResponse.NOT_ENABLED);
-            } else if ((sentTo != leader || isEnabled != wasEnabled || nowNanos - sentNanos >= RESEND_NANOS)
+            } else if ((!ballot.equals(sentIn) || isEnabled != wasEnabled || nowNanos - sentNanos >= RESEND_NANOS)
                     && parts.metadata().problem().isEmpty()) {
-                sentTo = leader;
+                sentIn = ballot;
                 sentNanos = nowNanos;
                 wasEnabled = isEnabled;
                 LockUpdate update =

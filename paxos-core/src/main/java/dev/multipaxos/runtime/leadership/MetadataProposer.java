@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.leadership;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.core.Ballot;
 import dev.multipaxos.runtime.calls.CallEvents;
 import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.loop.RequestBudget;
@@ -73,7 +74,7 @@ public final class MetadataProposer {
 
     private final class Proposal extends HeldCall<Integer> {
         private final Command command;
-        private int sentTo;
+        private Ballot sentIn = Ballot.ZERO;
         private long sentNanos;
 
         Proposal(Command command, long deadlineNanos) {
@@ -94,9 +95,9 @@ public final class MetadataProposer {
 
         @Override
         public void onWaiting(long nowNanos) {
-            boolean isDue = sentTo != leadership.leader() || nowNanos - sentNanos >= RESEND_NANOS;
+            boolean isDue = !leadership.ballot().equals(sentIn) || nowNanos - sentNanos >= RESEND_NANOS;
             if (isDue && problem().isEmpty()) {
-                sentTo = leadership.leader();
+                sentIn = leadership.ballot();
                 sentNanos = nowNanos;
                 leadership.send(command, null);
             }

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.membership;
 
 import dev.multipaxos.core.Awaited;
+import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Quorums;
@@ -70,6 +71,7 @@ public final class MemberChanges implements MembershipHandler {
     private final List<ChangeCall> calls = new ArrayList<>();
     private final Map<Long, Long> wanted =
             new LinkedHashMap<>(); // when each request was last received, in order of arrival
+    private Ballot wantedIn = Ballot.ZERO; // the term to which those requests belong
     private Set<Integer> beingAdded = Set.of(); // the nodes that the first wanted request adds
     private @Nullable Supplier<JoinRules> joinRules; // null in a hosted group, which no node joins by itself
     private long lastSentNanos;
@@ -121,6 +123,7 @@ public final class MemberChanges implements MembershipHandler {
                 all.remove();
             }
         }
+        forgetEarlierTerms();
         if (leadership.isLeading()) {
             forget(nowNanos);
         } else {
@@ -187,6 +190,13 @@ public final class MemberChanges implements MembershipHandler {
         return lead(changeRequest);
     }
 
+    private void forgetEarlierTerms() {
+        if (!wantedIn.equals(leadership.ballot())) {
+            wantedIn = leadership.ballot();
+            wanted.clear();
+        }
+    }
+
     private void forget(long nowNanos) {
         if (wanted.values().removeIf(heard -> nowNanos - heard > FORGET_NANOS)) {
             parts.driver().handle(new Input.Change(null)); // the next change starts when its request is repeated
@@ -194,6 +204,7 @@ public final class MemberChanges implements MembershipHandler {
     }
 
     private ChangeStatus lead(ChangeRequest requested) {
+        forgetEarlierTerms();
         Register register = replica.register();
         JoinRules joins = requested.automatic() && joinRules != null ? joinRules.get() : null;
         ChangeRequest changeRequest = joins == null ? requested : joins.resolve(requested);

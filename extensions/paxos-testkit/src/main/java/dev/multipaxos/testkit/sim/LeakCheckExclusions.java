@@ -118,6 +118,7 @@ final class LeakCheckExclusions {
             # known peers and the state that they reported
             core.Configuration sets
             runtime.leadership.Leadership leader
+            runtime.calls.CommandCheck term
             runtime.calls.LeaderCalls leader runs voters
             runtime.calls.ServiceRequestHandler disconnections
             runtime.group.PeerMessageDispatcher sender
@@ -159,7 +160,6 @@ final class LeakCheckExclusions {
             transport.netty.client.ResponseWindow seenLostConnections seenLargeResponses
             # cumulative counters
             runtime.calls.Callbacks taken
-            runtime.calls.LocalAdmission leaderChanges
             transport.netty.client.Callbacks taken
             transport.netty.client.CommandCalls openingFrame resentFrom
             transport.netty.client.CommandCalls executedSequence

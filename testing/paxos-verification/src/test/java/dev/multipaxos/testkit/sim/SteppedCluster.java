@@ -45,9 +45,6 @@ final class SteppedCluster {
 
     static final int SIZE = 3;
 
-    private static final Duration TICK = Duration.ofSeconds(1);
-    private static final Timing TIMING =
-            Timing.defaults().withTick(TICK).withHeartbeat(TICK).withElectionTimeout(TICK.multipliedBy(4));
     private static final int SEGMENT_BYTES = 64 << 10;
 
     /** Adds each command to a sum and returns the new sum. */
@@ -79,6 +76,7 @@ final class SteppedCluster {
         final SimulatedDisk disk;
         final Sum machine;
         final SteppedNode<Long, Long> node;
+        boolean isApplyHeldUp; // This also holds up the thread that calls admit.
         private final TreeSet<Integer> wanted = new TreeSet<>();
         private final TreeSet<Integer> linked = new TreeSet<>();
         private final List<Runnable> unflushed = new ArrayList<>();
@@ -100,7 +98,8 @@ final class SteppedCluster {
             options.storage =
                     FileStorage.on(disk, Runnable::run, random::nextLong).withSegmentBytes(SEGMENT_BYTES);
             options.transport = this;
-            options.timing = TIMING;
+            options.timing =
+                    Timing.defaults().withTick(tick).withHeartbeat(tick).withElectionTimeout(tick.multipliedBy(4));
             options.limits = Limits.defaults().withAlpha(16).withRing(64);
             options.retention = Retention.defaults().withSnapshotEveryBytes(SEGMENT_BYTES);
             options.version = version;
@@ -196,7 +195,7 @@ final class SteppedCluster {
                 node.sync();
                 worked = true;
             }
-            if (node.hasChosen()) {
+            if (node.hasChosen() && !isApplyHeldUp) {
                 node.execute(Integer.MAX_VALUE);
                 worked = true;
             }
@@ -293,6 +292,7 @@ final class SteppedCluster {
     /** Decides whether the network loses a frame that one member sends to another. */
     Predicate<Bytes> loses = frame -> false;
 
+    private final Duration tick;
     private final List<Member> members = new ArrayList<>();
     private final List<String> differences = new ArrayList<>();
     private final ArrayDeque<Runnable> arriving = new ArrayDeque<>();
@@ -302,12 +302,12 @@ final class SteppedCluster {
     private final TimeSource clock = new TimeSource() {
         @Override
         public long nanoTime() {
-            return ticks * TICK.toNanos();
+            return ticks * tick.toNanos();
         }
 
         @Override
         public long currentTimeMillis() {
-            return 1_700_000_000_000L + ticks * TICK.toMillis();
+            return 1_700_000_000_000L + ticks * tick.toMillis();
         }
     };
 
@@ -317,12 +317,18 @@ final class SteppedCluster {
 
     /** Creates a cluster in which each member gets its own state machine from {@code machines}. */
     SteppedCluster(IntFunction<Sum> machines) {
+        this(machines, Duration.ofSeconds(1));
+    }
+
+    /** Creates a cluster that sends a heartbeat in each tick, and has an election timeout of four ticks. */
+    SteppedCluster(IntFunction<Sum> machines, Duration tick) {
+        this.tick = tick;
         try {
             for (int id = 1; id <= SIZE; id++) {
                 members.add(new Member(id, new SimulatedDisk("disk-" + id), machines.apply(id), 0));
             }
             while (!members.stream().allMatch(member -> member.node.isConfirmed())) {
-                pass(TICK);
+                pass(tick);
             }
         } catch (Exception e) {
             throw new AssertionError(e);
@@ -364,7 +370,7 @@ final class SteppedCluster {
 
     /** Advances the time at all members. */
     void pass(Duration time) throws Exception {
-        for (long left = time.dividedBy(TICK); left > 0; left--) {
+        for (long left = time.dividedBy(tick); left > 0; left--) {
             ticks++;
             for (Member member : members) {
                 member.tick();
@@ -390,8 +396,8 @@ final class SteppedCluster {
     /** Proposes a command at a member, and advances the time until the call completes or its deadline has passed. */
     CompletableFuture<Long> propose(int id, long delta, Duration deadline) throws Exception {
         CompletableFuture<Long> call = member(id).node.propose(delta, deadline);
-        for (long left = deadline.dividedBy(TICK) + 2; left > 0 && !call.isDone(); left--) {
-            pass(TICK);
+        for (long left = deadline.dividedBy(tick) + 2; left > 0 && !call.isDone(); left--) {
+            pass(tick);
         }
         return call;
     }
