@@ -599,6 +599,11 @@ public final class Replica {
         return election.phase() == Election.Phase.LEADING;
     }
 
+    /** {@return whether this node leads, and every slot that its election has found in use is chosen} */
+    public boolean isRecovered() {
+        return isLeader() && proposer.isRecovered();
+    }
+
     /** {@return the membership state, as far as this node has read the log} */
     public Register register() {
         return members.register();

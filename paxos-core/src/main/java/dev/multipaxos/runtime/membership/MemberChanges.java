@@ -241,7 +241,10 @@ public final class MemberChanges implements MembershipHandler {
             parts.driver().handle(new Input.Change(null));
         }
         wanted.remove(changeRequest.change());
-        return new ChangeStatus(changeRequest.change(), 0, 0, problem, true);
+        // A refusal tells the caller that this node has not proposed the change, in this term or in an earlier one.
+        return replica.isRecovered()
+                ? new ChangeStatus(changeRequest.change(), 0, 0, problem, true)
+                : waiting(changeRequest, 0, 0, "the slots of earlier leader terms are not chosen yet");
     }
 
     /** Returns whether this is the request that is currently being carried out. */

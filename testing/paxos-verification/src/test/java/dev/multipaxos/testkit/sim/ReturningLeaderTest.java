@@ -193,4 +193,25 @@ class ReturningLeaderTest {
 
         assertThat(change.future()).isCompletedWithValue(Set.of(leader.id, interim.id));
     }
+
+    @Test
+    void a_cancellation_does_not_deny_a_change_that_the_leader_proposed_in_an_earlier_term() throws Exception {
+        lose((envelope, message) ->
+                message instanceof Message.Accept || message instanceof ControlMessage.ChangeProgress);
+        MembershipChange change = membersAt(follower).remove(interim.id);
+        passUntil(leader.node.replica()::hasProposedChange);
+        lose((envelope, message) -> true);
+        passUntil(() -> !leader.node.replica().isLeader());
+        change.cancel();
+        lose((envelope, message) -> message instanceof Message.Accept
+                || (message instanceof Message.PreVote && envelope.from() != leader.id));
+        passUntil(leader.node.replica()::isLeader);
+        cluster.pass(SOON);
+
+        loseNothing();
+        passUntil(() -> !follower.node.replica().register().members().contains(interim.id));
+        passUntil(change.future()::isDone);
+
+        assertThat(change.future()).isCompletedWithValue(Set.of(leader.id, follower.id));
+    }
 }
