@@ -143,7 +143,7 @@ final class Exploration {
                 coverage);
     }
 
-    /** {@return a hash of all events in all seeds; the same seeds produce the same hash on any machine} */
+    /** {@return a hash of all events in all seeds; it also depends on the Java version and the class path} */
     synchronized long traceHashes() {
         return traceHashes;
     }
