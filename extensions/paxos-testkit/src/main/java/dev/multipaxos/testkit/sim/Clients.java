@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -149,10 +150,19 @@ final class Clients {
 
     /** Proposes a command at a member and runs the callback if the command succeeds or {@code admit} refuses it. */
     void propose(SimulatedNode node, Duration deadline, Runnable onSuccess) {
+        propose(node, node::propose, deadline, onSuccess);
+    }
+
+    /** Proposes a command in the same way, but through another handle of the member, such as a leader's term. */
+    void propose(
+            SimulatedNode node,
+            BiFunction<Bytes, Duration, CompletableFuture<Bytes>> handle,
+            Duration deadline,
+            Runnable onSuccess) {
         Load.Call call = simulation.load().command(node.id());
         invariantChecker.recordCommand(call.id(), call.command());
         int installs = node.installs();
-        await(node, call.id(), deadline, () -> node.propose(call.command(), deadline), () -> {
+        await(node, call.id(), deadline, () -> handle.apply(call.command(), deadline), () -> {
             if (node.installs() != installs) {
                 simulation.observer().hit(Situation.ANSWERED_AFTER_INSTALL);
             }

@@ -107,6 +107,12 @@ public enum Fault {
      */
     HAND_OVER,
     /**
+     * The leader transfers its leadership to another member, which gets a command chosen and hands the leadership
+     * straight back. Meanwhile, the first leader's work is held up, and often its apply thread too, so that they find
+     * the same leader before and after. Only for standalone nodes.
+     */
+    LEADER_RETURNS,
+    /**
      * Nodes join, and members are added, removed and replaced. On hosts, new hosts join, and the groups are spread over
      * them. This is not a failure.
      */
@@ -159,7 +165,7 @@ public enum Fault {
     /** {@return whether this fault exists only for standalone nodes} */
     boolean needsNodes() {
         return switch (this) {
-            case LEADER_UNTOLD, LATE_GRANTS, LATE_VOTER, WIPED_DISK, OLD_DISK, TWIN, UPGRADES -> true;
+            case LEADER_UNTOLD, LATE_GRANTS, LATE_VOTER, LEADER_RETURNS, WIPED_DISK, OLD_DISK, TWIN, UPGRADES -> true;
             default -> isForeign();
         };
     }

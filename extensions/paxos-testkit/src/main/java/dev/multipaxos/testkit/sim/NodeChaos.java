@@ -4,6 +4,7 @@ import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Message;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /** Injects faults into standalone nodes. */
@@ -40,7 +41,8 @@ final class NodeChaos extends Chaos<SimulatedNode> {
             Fault.NEW_MEMBERS,
             Fault.FOREIGN_STORE,
             Fault.FOREIGN_DIRECTORY,
-            Fault.FOREIGN_JOINER);
+            Fault.FOREIGN_JOINER,
+            Fault.LEADER_RETURNS);
 
     private final NodeSimulation simulation;
     private final Swarm swarm;
@@ -76,6 +78,7 @@ final class NodeChaos extends Chaos<SimulatedNode> {
             case LEADER_UNTOLD -> hideNewBallotFromLeader(node);
             case LATE_VOTER -> delayVoter(node);
             case LATE_GRANTS -> delayGrants();
+            case LEADER_RETURNS -> returnLeadership(node);
             case ROT, LOST_WRITE, MISDIRECTED_WRITE -> damage(fault, node);
             case WIPED_DISK -> simulation.impostorFaults().wipe(node);
             case OLD_DISK -> simulation.impostorFaults().restoreOldCopy(node, random().split());
@@ -100,9 +103,18 @@ final class NodeChaos extends Chaos<SimulatedNode> {
         for (SimulatedNode node : simulation.nodes()) {
             if (node.isLeader()) {
                 simulation.observer().struck(Fault.HAND_OVER);
-                node.transferLeadership(to);
+                CompletableFuture<Integer> unused = node.transferLeadership(to);
             }
         }
+    }
+
+    private void returnLeadership(SimulatedNode interim) {
+        boolean holdsUpApply = random().nextBoolean();
+        simulation.nodes().stream()
+                .filter(SimulatedNode::isLeader)
+                .findFirst()
+                .ifPresent(leader -> new ReturningLeader(simulation, leader, holdsUpApply, 4L * election())
+                        .begin(interim == leader ? 0 : interim.id()));
     }
 
     private void hideNewBallotFromLeader(SimulatedNode witness) {

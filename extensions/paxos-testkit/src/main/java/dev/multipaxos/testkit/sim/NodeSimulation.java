@@ -237,6 +237,10 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
         return rollout;
     }
 
+    Clients clients() {
+        return clients;
+    }
+
     MemberChanges changes() {
         return changes;
     }

@@ -34,6 +34,7 @@ final class SimulatedJobs {
     private boolean servingCatchUp;
     private boolean capturing;
     private boolean transferring;
+    private int applyHolds; // the number of strikes that are holding up the apply thread
     private int idleTicks;
     private long applyBusyUntil;
 
@@ -182,8 +183,17 @@ final class SimulatedJobs {
 
     // ---- the state machine ----
 
+    void holdUpApply() {
+        applyHolds++;
+    }
+
+    void releaseApply() {
+        applyHolds--;
+        execute();
+    }
+
     private void execute() {
-        if (!hasEnded() && !executing && node.hasChosen()) {
+        if (!hasEnded() && !executing && applyHolds == 0 && node.hasChosen()) {
             executing = true;
             boolean slow = swarm.has(Fault.SLOW_STATE_MACHINE) && !simulation.faultsStopped();
             if (slow) {
@@ -193,7 +203,7 @@ final class SimulatedJobs {
             after(busyMicros + random.nextInt(slow ? 20_000 : 50), Event.Kind.EXECUTED, () -> {
                 executing = false;
                 long first = machine.slot() + 1;
-                if (!owner.work().runNonEssential(() -> executeSome(slow))) {
+                if (applyHolds > 0 || !owner.work().runNonEssential(() -> executeSome(slow))) {
                     return;
                 }
                 if (machine.slot() >= first) {

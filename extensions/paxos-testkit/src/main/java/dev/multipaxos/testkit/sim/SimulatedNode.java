@@ -14,6 +14,7 @@ import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.config.NodeSettings;
+import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.node.SteppedNode;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
@@ -412,9 +413,19 @@ final class SimulatedNode extends SimulatedProcess {
         forget();
     }
 
-    /** Requests a leadership transfer to a node, or to any node if {@code to} is 0. The result is ignored. */
-    void transferLeadership(int to) {
-        CompletableFuture<Integer> unused = node().transferLeadership(to, Duration.ofSeconds(1));
+    /** Requests a leadership transfer to a node, or to any node if {@code to} is 0. */
+    CompletableFuture<Integer> transferLeadership(int to) {
+        return node().transferLeadership(to, Duration.ofSeconds(1));
+    }
+
+    /** {@return the member of this incarnation, on which leader work can be registered} */
+    GroupRuntime<Bytes, Bytes> group() {
+        return node().group();
+    }
+
+    /** {@return the jobs of this incarnation} */
+    SimulatedJobs jobs() {
+        return present(jobs);
     }
 
     @Override

@@ -21,6 +21,11 @@ public enum Situation {
     STEPPED_DOWN_UNHEARD,
     /** A node became leader after a restart. */
     LED_IN_ANOTHER_LIFE,
+    /**
+     * A leader got its leadership back after another leader had got a command chosen. Its leader work and its apply
+     * thread were held up throughout.
+     */
+    LEADER_RETURNED_UNNOTICED,
     /** A promise (the response in an election) was so large that it was split into chunks. */
     PROMISE_IN_CHUNKS,
     /** A promise reported a slot that its sender knew to be chosen. */

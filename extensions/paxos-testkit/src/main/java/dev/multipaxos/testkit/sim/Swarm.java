@@ -124,6 +124,7 @@ record Swarm(
         left.remove(Fault.LATE_GRANTS); // chosen only in runs with leases
         left.remove(Fault.UPGRADES);
         left.remove(Fault.HAND_OVER);
+        left.remove(Fault.LEADER_RETURNS);
         left.remove(Fault.NEW_MEMBERS);
         left.remove(Fault.WITNESS);
         left.remove(Fault.ZONES);
@@ -156,6 +157,9 @@ record Swarm(
         }
         if (hasLeadershipTransfers(seed) && config.faults().contains(Fault.HAND_OVER)) {
             drawn.add(Fault.HAND_OVER);
+        }
+        if (size > 1 && hasReturningLeaders(seed) && config.faults().contains(Fault.LEADER_RETURNS)) {
+            drawn.add(Fault.LEADER_RETURNS);
         }
         if (hasNewMembers(seed) && config.faults().contains(Fault.NEW_MEMBERS)) {
             drawn.removeAll(NEED_FIXED_MEMBERS);
@@ -266,6 +270,14 @@ record Swarm(
      */
     private static boolean hasLeadershipTransfers(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 36)).nextInt(4) == 0;
+    }
+
+    /**
+     * Decides whether the leadership leaves and returns at once. The decision is made in the same way as {@link
+     * #hasLeadershipTransfers}.
+     */
+    private static boolean hasReturningLeaders(long seed) {
+        return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 58)).nextInt(4) == 0;
     }
 
     /**

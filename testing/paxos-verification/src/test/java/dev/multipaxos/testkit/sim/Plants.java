@@ -32,6 +32,7 @@ final class Plants {
                     DamageMutants.room(),
                     DamageMutants.identity(),
                     ForeignStateMutants.all(),
+                    TermMutants.all(),
                     LeaseMutants.all(),
                     ReadMutants.all(),
                     LevelMutants.all(),
