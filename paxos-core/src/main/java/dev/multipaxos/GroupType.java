@@ -1,7 +1,9 @@
 package dev.multipaxos;
 
+import dev.multipaxos.service.HostUpkeep;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.Names;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -168,8 +170,8 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
         return "type \"" + name + "\"";
     }
 
-    /** The factory of a type without stores. Its state can still be full, which the function may report. */
-    private record ByName<S>(Function<String, S> function) implements Factory<S>, StoreReporter {
+    /** The factory of a type without stores. It passes on what the function reports about a full state or upkeep. */
+    private record ByName<S>(Function<String, S> function) implements Factory<S>, StoreReporter, HostUpkeep {
         @Override
         public S make(String group, int store) {
             return function.apply(group);
@@ -178,6 +180,16 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
         @Override
         public String storeFullReason() {
             return function instanceof StoreReporter reporter ? reporter.storeFullReason() : "";
+        }
+
+        @Override
+        public boolean maintains(String group) {
+            return function instanceof HostUpkeep upkeep && upkeep.maintains(group);
+        }
+
+        @Override
+        public List<String> problems() {
+            return function instanceof HostUpkeep upkeep ? upkeep.problems() : List.of();
         }
     }
 }

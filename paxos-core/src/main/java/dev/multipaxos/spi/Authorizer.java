@@ -2,7 +2,8 @@ package dev.multipaxos.spi;
 
 /**
  * Decides which actions a client may perform after its connection has been accepted. The members, and the application
- * code that runs inside them, may perform every action.
+ * code that runs inside them, may perform every action. If a member connects as a client, it needs permission like any
+ * client, except to read a status, to look up a group, and for the upkeep of ranges.
  *
  * <p>All members should use the same rules, because different members authorize different requests. The leader
  * authorizes commands and membership changes, whereas a query is authorized by the member that serves it.

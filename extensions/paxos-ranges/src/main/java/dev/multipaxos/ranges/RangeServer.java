@@ -3,8 +3,6 @@ package dev.multipaxos.ranges;
 import dev.multipaxos.Limits;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosHost;
-import dev.multipaxos.ranges.client.Caller;
-import dev.multipaxos.ranges.upkeep.Maintenance;
 import dev.multipaxos.ranges.upkeep.Policy;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.transport.netty.HostClient;
@@ -141,10 +139,11 @@ public final class RangeServer implements AutoCloseable {
         }
 
         /**
-         * Sets the TLS configuration for the server's own requests. The server connects to the hosts as a client, and
-         * that client must be authorized to propose and to read.
+         * Sets the TLS configuration for the server's own requests, which it sends to the hosts as a client. With the
+         * member's certificate, these requests need no permission. With a client's certificate, an authorizer must
+         * permit that client to propose and to read.
          *
-         * @param tls that client's identity and trusted certificates
+         * @param tls normally the configuration of the host's transport
          */
         public Builder tls(Tls tls) {
             client.tls(tls);
@@ -232,10 +231,7 @@ public final class RangeServer implements AutoCloseable {
                 throw e;
             }
             Policy policy = new Policy(splitBytes, splitCallsPerSecond, splitAfter, mergeAfter);
-            Caller caller = groups.caller(clock, HostGroups.DEADLINE);
-            Maintenance maintenance = new Maintenance(caller, types.on(started), policy);
-            types.startTimers(started, groups, caller);
-            groups.repeat(maintenance::tick, Maintenance.TICK);
+            types.startUpkeep(started, groups, groups.caller(clock, HostGroups.DEADLINE), policy);
             return new RangeServer(started, groups, types);
         }
 

@@ -16,6 +16,9 @@ import dev.multipaxos.ranges.upkeep.Hosting;
 import dev.multipaxos.ranges.upkeep.Maintenance;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Messages;
+import dev.multipaxos.ranges.upkeep.Policy;
+import dev.multipaxos.service.HostUpkeep;
+import java.util.function.Function;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -46,8 +49,9 @@ final class RangeTypes {
         return thread;
     });
 
-    /** Null until the host has started. The first state machines are created before then. */
+    // These fields are null until the host has started. The first state machines are created before then.
     private volatile @Nullable PaxosHost started;
+    private volatile @Nullable Maintenance maintenance;
 
     RangeTypes(IntervalClock clock, int replicas, @Nullable RangeStore store, long heapBytes) {
         this.replicas = replicas;
@@ -55,7 +59,7 @@ final class RangeTypes {
         this.heapGuard = new HeapGuard(heapBytes);
         this.directory = GroupType.of(
                         GroupNames.DIRECTORY_TYPE,
-                        name -> new DirectoryMachine(() -> HostGroups.reading(clock), this::allReadFormat2),
+                        new DirectoryFactory(clock),
                         Messages.REQUESTS,
                         Messages.RESPONSES)
                 .withFeatureLevel(Messages.FORMAT_2_LEVEL);
@@ -67,6 +71,31 @@ final class RangeTypes {
                         new HeapRanges(heapGuard, name -> new RangeMachine(name, hostOf(name))),
                         Messages.REQUESTS,
                         Messages.RESPONSES);
+    }
+
+    /** Creates the directory. The host also finds the upkeep of all ranges here. */
+    private final class DirectoryFactory implements Function<String, DirectoryMachine>, HostUpkeep {
+        private final IntervalClock clock;
+
+        DirectoryFactory(IntervalClock clock) {
+            this.clock = clock;
+        }
+
+        @Override
+        public DirectoryMachine apply(String name) {
+            return new DirectoryMachine(() -> HostGroups.reading(clock), RangeTypes.this::allReadFormat2);
+        }
+
+        @Override
+        public boolean maintains(String group) {
+            return GroupNames.isOfRanges(group);
+        }
+
+        @Override
+        public List<String> problems() {
+            Maintenance running = maintenance;
+            return running == null ? List.of() : running.problems();
+        }
     }
 
     private boolean allReadFormat2() {
@@ -95,8 +124,11 @@ final class RangeTypes {
         };
     }
 
-    /** Starts the periodic work that limits the heap usage of the replicas. */
-    void startTimers(PaxosHost host, HostGroups groups, Caller caller) {
+    /** Starts the maintenance, and the periodic work that limits the heap usage of the replicas. */
+    void startUpkeep(PaxosHost host, HostGroups groups, Caller caller, Policy policy) {
+        Maintenance created = new Maintenance(caller, on(host), policy);
+        maintenance = created;
+        groups.repeat(created::tick, Maintenance.TICK);
         if (onDisk == null) {
             heapGuard.start(caller, host.address());
             groups.repeat(
@@ -120,7 +152,7 @@ final class RangeTypes {
         return host == null ? Optional.empty() : host.group(ranges, name).status();
     }
 
-    Hosting on(PaxosHost host) {
+    private Hosting on(PaxosHost host) {
         started = host;
         CompletableFuture<Integer> self = host.assignedId();
         return new Hosting() {

@@ -7,6 +7,7 @@ import dev.multipaxos.spi.Caller;
 import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +18,9 @@ public final class Permission {
 
     /** The maximum length of an error text, which is sent to the client. */
     private static final int TEXT_CHARS_MAX = 500;
+
+    private static final String MEMBER_PREFIX = "node/";
+    private static final Pattern ID = Pattern.compile("[0-9]{1,9}");
 
     /** Why a client may not perform an action. */
     public record Denial(ErrorCode code, String text) {
@@ -75,6 +79,15 @@ public final class Permission {
                         caller.name(), (client, action) -> caller.authorizer().permits(client, action, group));
     }
 
+    /** {@return a copy of a result of {@link #forGroup} that may also propose and read, as upkeep does} */
+    public static Caller forUpkeep(Caller forGroup) {
+        return new Caller(
+                forGroup.name(),
+                (client, action) -> action == Action.PROPOSE
+                        || action == Action.READ
+                        || forGroup.authorizer().permits(client, action));
+    }
+
     private static String named(Action action) {
         return switch (action) {
             case PROPOSE -> "propose commands";
@@ -86,6 +99,12 @@ public final class Permission {
 
     /** {@return whether the caller has the certificate of a member} */
     public static boolean isMember(Caller caller) {
-        return caller.name().startsWith("node/");
+        return caller.name().startsWith(MEMBER_PREFIX);
+    }
+
+    /** {@return the node id in the caller's certificate; 0 for a client's certificate or a machine certificate} */
+    public static int memberId(Caller caller) {
+        String id = isMember(caller) ? caller.name().substring(MEMBER_PREFIX.length()) : "";
+        return ID.matcher(id).matches() ? Integer.parseInt(id) : 0;
     }
 }

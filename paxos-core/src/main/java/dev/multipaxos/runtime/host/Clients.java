@@ -138,8 +138,7 @@ final class Clients {
             waiting.add(request);
         } else {
             unauthorized.put(route, new ArrayList<>(List.of(request)));
-            Caller forGroup = Permission.forGroup(
-                    caller, Objects.requireNonNull(group).entry().name());
+            Caller forGroup = forGroup(caller, Objects.requireNonNull(group).entry().name());
             if (!authorizer.run(
                     () -> Permission.lookupRefusal(forGroup) == null,
                     isPermitted -> onAuthorized(route, caller, isPermitted))) {
@@ -185,8 +184,24 @@ final class Clients {
         }
         open.node()
                 .gate()
-                .onClient(connection, Permission.forGroup(caller, group.entry().name()), frame);
+                .onClient(connection, forGroup(caller, group.entry().name()), frame);
         open.node().gate().onBurstEnd();
+    }
+
+    /** {@return the caller with its permissions for a group} A host's own upkeep needs none (decision 104). */
+    private Caller forGroup(Caller caller, String group) {
+        Caller forGroup = Permission.forGroup(caller, group);
+        return isHost(caller) && host.settings().upkeep().anyMatch(upkeep -> upkeep.maintains(group))
+                ? Permission.forUpkeep(forGroup)
+                : forGroup;
+    }
+
+    /** {@return whether the caller has a member's certificate, other than that of a host that was removed} */
+    private boolean isHost(Caller caller) {
+        int id = Permission.memberId(caller);
+        return id == 0
+                ? Permission.isMember(caller)
+                : !host.catalogNode().replica().register().isRemoved(id);
     }
 
     /**
@@ -250,10 +265,11 @@ final class Clients {
 
     /**
      * Authorizes a lookup. The decision depends only on the name, so a denial does not reveal whether the group exists.
-     * If too many decisions are pending, the lookup is dropped and its client retries.
+     * If too many decisions are pending, the lookup is dropped and its client retries. A host may look up every group,
+     * because it has a copy of the catalog anyway.
      */
     private void onLocate(long connection, Caller caller, ClientMessage.Locate locate) {
-        Caller forGroup = locate.name().length() > GroupType.NAME_BYTES_MAX
+        Caller forGroup = locate.name().length() > GroupType.NAME_BYTES_MAX || isHost(caller)
                 ? Caller.ANYBODY
                 : Permission.forGroup(caller, locate.name());
         Supplier<String> refusal = () -> Optional.ofNullable(Permission.lookupRefusal(forGroup))

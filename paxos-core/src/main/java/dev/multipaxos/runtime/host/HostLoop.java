@@ -501,6 +501,14 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     }
 
     @Override
+    public List<String> upkeepProblems() {
+        return parts.settings()
+                .upkeep()
+                .flatMap(upkeep -> upkeep.problems().stream())
+                .toList();
+    }
+
+    @Override
     public int applyThreads() {
         return WorkerPools.APPLY_THREADS;
     }

@@ -7,7 +7,9 @@ import dev.multipaxos.Timing;
 import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.service.HostUpkeep;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,5 +59,11 @@ public record HostSettings(
     /** {@return a copy with other options} */
     HostSettings with(MemberOptions other) {
         return new HostSettings(other, types, listener, loader, zone, isWitness);
+    }
+
+    /** {@return the upkeep that the factories of the group types declare} */
+    Stream<HostUpkeep> upkeep() {
+        return types().stream()
+                .flatMap(type -> type.factory() instanceof HostUpkeep upkeep ? Stream.of(upkeep) : Stream.empty());
     }
 }

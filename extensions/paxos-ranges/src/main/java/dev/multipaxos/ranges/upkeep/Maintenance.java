@@ -1,5 +1,6 @@
 package dev.multipaxos.ranges.upkeep;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.multipaxos.PaxosException;
@@ -17,7 +18,9 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.Collection;
+import java.util.List;
+import java.util.stream.Stream;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
@@ -30,13 +33,15 @@ public final class Maintenance {
     /** The interval at which {@link #tick} must be called. */
     public static final Duration TICK = Duration.ofMillis(500);
 
+    private static final int PROBLEMS_MAX = 5;
+
     private final Caller caller;
     private final Hosting hosting;
     private final Policy policy;
     private final RetriedTask bootstrapTask = new RetriedTask("creating the range directory");
     private final RetriedTask transferring = new RetriedTask("a split or merge");
     private final RetriedTask clockReport = new RetriedTask("reporting the ranges' clocks to the directory");
-    private Map<Integer, RangeMaintainer> keepers = Map.of();
+    private volatile Map<Integer, RangeMaintainer> keepers = Map.of();
 
     private volatile boolean isBootstrapped;
     private volatile long lastTransfer;
@@ -62,9 +67,20 @@ public final class Maintenance {
         }
         keepers = present;
         if (isBootstrapped && !present.isEmpty()) {
-            transferring.run(() -> transfer(present.keySet()));
+            transferring.run(() -> transfer(present));
             clockReport.run(caller::reportClock);
         }
+    }
+
+    /** {@return a sentence for each of the first few tasks that keep failing} Any thread may call this. */
+    public List<String> problems() {
+        Collection<RangeMaintainer> led = keepers.values();
+        // A host that leads no range does not repeat the other two tasks, so their failures would never be cleared.
+        Stream<RetriedTask> own =
+                led.isEmpty() ? Stream.of(bootstrapTask) : Stream.of(bootstrapTask, transferring, clockReport);
+        return Stream.concat(own.flatMap(RetriedTask::problem), led.stream().flatMap(RangeMaintainer::problems))
+                .limit(PROBLEMS_MAX)
+                .toList();
     }
 
     /**
@@ -100,15 +116,21 @@ public final class Maintenance {
      * Carries out one transfer of keys out of a range that this host leads. Transfers are picked round-robin, so that a
      * stuck transfer does not block the others.
      */
-    private CompletableFuture<Void> transfer(Set<Integer> led) {
+    private CompletableFuture<Void> transfer(Map<Integer, RangeMaintainer> led) {
         Request.Builder request = Request.newBuilder().setTransfers(Nothing.getDefaultInstance());
         return caller.read(GroupNames.DIRECTORY, Groups.Reach.LEADER, request).thenCompose(response -> {
             long last = lastTransfer;
             Optional<Transfer> next = response.getTransfersList().stream()
-                    .filter(transfer -> led.contains(transfer.getFrom()))
+                    .filter(transfer -> led.containsKey(transfer.getFrom()))
                     .min(Comparator.comparing(transfer -> transfer.getId() <= last));
-            next.ifPresent(transfer -> lastTransfer = transfer.getId());
-            return next.isPresent() ? new TransferDriver(caller, hosting, next.get()).run() : Futures.done();
+            if (next.isEmpty()) {
+                return Futures.done();
+            }
+            lastTransfer = next.get().getId();
+            RangeMaintainer source = requireNonNull(led.get(next.get().getFrom()));
+            return new TransferDriver(caller, hosting, next.get())
+                    .run()
+                    .whenComplete((done, failure) -> source.onTransferEnded(failure));
         });
     }
 }

@@ -1,5 +1,8 @@
 package dev.multipaxos.ranges.upkeep;
 
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.util.Completions;
+import org.jspecify.annotations.Nullable;
 import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.client.Futures;
 import dev.multipaxos.ranges.client.Groups;
@@ -24,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Maintains one range while this host leads it: finishes abandoned transactions, triggers the collection of old
  * versions, and removes the range when it is no longer needed. An idle range with no pending work is skipped. Only one
- * maintenance check runs at a time, and only that check accesses the fields.
+ * maintenance check runs at a time, and only that check accesses the fields that are not volatile.
  */
 final class RangeMaintainer {
 
@@ -47,6 +50,11 @@ final class RangeMaintainer {
     private final RetriedTask checkTask;
     private final RetriedTask cleanupTask;
 
+    // A split that the hosts refuse is cancelled, so no task keeps failing. The refusal is a problem while the range is
+    // too large, and the range is checked until then even if it is idle.
+    private volatile @Nullable String transferRefusal;
+    private volatile boolean isOversized;
+
     private long chosenUpTo = -1;
     private boolean isSettled;
     private Set<Long> openBefore = Set.of(); // transactions that had locks or a commit record at the last check
@@ -67,13 +75,28 @@ final class RangeMaintainer {
 
     void tick(Hosting.Led led) {
         checkTask.run(() -> {
-            if (isSettled && !led.isAwake() && led.chosenUpTo() == chosenUpTo && !splitMergePolicy.isDue()) {
+            boolean isDue = splitMergePolicy.isDue() || transferRefusal != null;
+            if (isSettled && !led.isAwake() && led.chosenUpTo() == chosenUpTo && !isDue) {
                 return Futures.done();
             }
             isSettled = false;
             chosenUpTo = led.chosenUpTo();
             return describe().thenCompose(response -> response.hasSummary() ? check(response) : Futures.done());
         });
+    }
+
+    /** Records the outcome of a transfer of keys out of this range. Any thread may call this. */
+    void onTransferEnded(@Nullable Throwable failure) {
+        transferRefusal = failure != null && Completions.unwrap(failure) instanceof PaxosException.NotExecuted refusal
+                ? "range " + range + " cannot split: " + refusal.getMessage()
+                : null;
+    }
+
+    /** {@return a sentence for each part of the maintenance that keeps failing} Any thread may call this. */
+    Stream<String> problems() {
+        return Stream.concat(
+                Stream.of(checkTask, cleanupTask).flatMap(RetriedTask::problem),
+                Stream.ofNullable(isOversized ? transferRefusal : null));
     }
 
     /**
@@ -86,6 +109,10 @@ final class RangeMaintainer {
 
     private CompletableFuture<Void> check(Response response) {
         Summary summary = response.getSummary();
+        isOversized = splitMergePolicy.isOversized(summary);
+        if (!isOversized) {
+            transferRefusal = null;
+        }
         Set<Long> before = openBefore;
         cleanupTask.run(() -> resolveStale(summary, before));
         openBefore = Stream.concat(

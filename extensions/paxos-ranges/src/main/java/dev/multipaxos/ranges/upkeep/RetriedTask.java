@@ -5,6 +5,8 @@ import dev.multipaxos.ranges.client.Futures;
 import dev.multipaxos.util.Completions;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,12 +18,21 @@ final class RetriedTask {
 
     private static final Logger LOG = LoggerFactory.getLogger(RetriedTask.class);
 
+    /** A task is a problem after this many consecutive failures, like the library's other background work. */
+    private static final int FAILURES_REPORTED = 5;
+
     private final String what;
     private CompletableFuture<?> last = Futures.done();
     private volatile long failures; // consecutive failures
+    private volatile @Nullable String problem;
 
     RetriedTask(String what) {
         this.what = what;
+    }
+
+    /** {@return why the task keeps failing; empty if it does not} Any thread may call this. */
+    Stream<String> problem() {
+        return Stream.ofNullable(problem);
     }
 
     void run(Supplier<CompletableFuture<?>> work) {
@@ -29,6 +40,10 @@ final class RetriedTask {
             last = Futures.done().thenCompose(nothing -> work.get()).whenComplete((result, failure) -> {
                 long count = failure == null ? 0 : failures + 1;
                 failures = count;
+                problem = failure == null || count < FAILURES_REPORTED
+                        ? null
+                        : what + " has failed " + count + " times in a row, and is being retried: "
+                                + Completions.unwrap(failure).getMessage();
                 // A single failure is normal during an election or restart. Repeated failures are logged when their
                 // count reaches 2, 4, 8 and so on.
                 if (failure != null && !(Completions.unwrap(failure) instanceof PaxosException) && count == 1) {

@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Decides when a range splits, and when it merges into the preceding range. One check runs at a time. */
+/**
+ * Decides when a range splits, and when it merges into the preceding range. A step that fails stays due, so that the
+ * next check repeats it, and a lasting failure is not hidden by checks that attempt nothing. One check runs at a time.
+ */
 final class SplitMergePolicy {
 
     private static final Logger LOG = LoggerFactory.getLogger(SplitMergePolicy.class);
@@ -90,14 +93,14 @@ final class SplitMergePolicy {
                 || !caller.hasFormat2()) {
             return Futures.done();
         }
-        slowdownDueNanos = nanos + SLOWDOWN_RENEW_NANOS;
         return caller.propose(
                 range,
                 Request.newBuilder()
                         .setClaim(Claim.newBuilder()
                                 .setId(SLOWDOWN_CLAIM)
                                 .setRenewal(nanos)
-                                .setSlowAbove(limit)));
+                                .setSlowAbove(limit)))
+                .thenRun(() -> slowdownDueNanos = nanos + SLOWDOWN_RENEW_NANOS);
     }
 
     CompletableFuture<Void> evaluate(Summary summary) {
@@ -110,23 +113,25 @@ final class SplitMergePolicy {
         if (summary.getTransferring()) {
             return Futures.done();
         } else if (now.nanos() - belowThresholdNanos >= TimeUnit.NANOSECONDS.convert(policy.splitAfter())) {
-            belowThresholdNanos = now.nanos();
-            return split(Measure.CALLS, Math.round(rate) + " requests per second");
-        } else if (unpinnedBytes(summary) > policy.splitBytes()
+            return split(Measure.CALLS, Math.round(rate) + " requests per second")
+                    .thenRun(() -> belowThresholdNanos = now.nanos());
+        } else if (isOversized(summary)
                 && (now.nanos() - walkNanos >= 0 || !walked.equals(summary.getKeys()))) {
-            walked = summary.getKeys();
-            walkNanos = now.nanos() + MIDDLE_EVERY_NANOS;
-            return split(Measure.BYTES, summary.getBytes() + " bytes");
+            return split(Measure.BYTES, summary.getBytes() + " bytes").thenRun(() -> {
+                walked = summary.getKeys();
+                walkNanos = now.nanos() + MIDDLE_EVERY_NANOS;
+            });
         }
-        return isDue() ? compare(summary, now) : Futures.done();
+        return isDue() ? compare(summary, now).thenRun(() -> comparedNanos = now.nanos()) : Futures.done();
     }
 
     /**
-     * {@return the range's size without the additional old versions that it keeps for a backup} Those versions are
-     * temporary, so they are no reason for a split.
+     * {@return whether the range is too large} The additional old versions that it keeps for a backup are temporary, so
+     * they are no reason for a split.
      */
-    private static long unpinnedBytes(Summary summary) {
-        return summary.getBytes() - Math.max(0, summary.getOverwrittenBytes() - RangeMachine.OVERWRITTEN_BYTES_MAX);
+    boolean isOversized(Summary summary) {
+        long pinnedBytes = Math.max(0, summary.getOverwrittenBytes() - RangeMachine.OVERWRITTEN_BYTES_MAX);
+        return summary.getBytes() - pinnedBytes > policy.splitBytes();
     }
 
     private CompletableFuture<Void> split(Measure measure, String why) {
@@ -160,7 +165,6 @@ final class SplitMergePolicy {
     }
 
     private CompletableFuture<Void> compare(Summary summary, Count now) {
-        comparedNanos = now.nanos();
         // Do not merge during a backup. The backup could fail, because the neighbour may no longer have the old
         // versions that the backup reads.
         if (summary.getBytes() >= policy.mergeBytes()

@@ -1,5 +1,7 @@
 package dev.multipaxos.ranges.wire;
 
+import java.util.regex.Pattern;
+
 /**
  * The group names of the ranges and of the directory, which maps keys to ranges. These names are stored in the catalog,
  * which lists the groups of the hosts.
@@ -16,11 +18,17 @@ public final class GroupNames {
     public static final String RANGE_TYPE = "ranges/range";
 
     private static final String PREFIX = "ranges/";
+    private static final Pattern NAME = Pattern.compile(DIRECTORY_TYPE + "|" + PREFIX + "[0-9]+");
 
     private GroupNames() {}
 
     public static String of(int group) {
         return group == DIRECTORY ? DIRECTORY_TYPE : PREFIX + group;
+    }
+
+    /** {@return whether the name is that of the directory or of a range} */
+    public static boolean isOfRanges(String name) {
+        return NAME.matcher(name).matches();
     }
 
     /** {@return the number of the range that has this name} */

@@ -22,6 +22,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +46,9 @@ public final class HostMonitor {
         StopReason stopReason();
 
         List<String> placementProblems();
+
+        /** {@return the problems of the work that this host does for its own groups} */
+        List<String> upkeepProblems();
 
         /** {@return the number of threads that run the state machines} */
         int applyThreads();
@@ -116,6 +120,8 @@ public final class HostMonitor {
                 .pendingBytes(requests.bytes())
                 .memoryBytes(own.load().memoryBytes() + requests.bytes() + mailbox.bytes() + waitingBytes)
                 .framesDropped(own.load().framesDropped() + mailbox.dropped())
+                .workProblems(Stream.concat(own.load().workProblems().stream(), source.upkeepProblems().stream())
+                        .toList())
                 .connected(source.reachable());
         stores.addTo(status, source.storeReporters());
         StopReason why = source.stopReason();
