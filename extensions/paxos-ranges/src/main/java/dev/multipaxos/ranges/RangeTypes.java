@@ -19,6 +19,7 @@ import dev.multipaxos.ranges.wire.Messages;
 import dev.multipaxos.ranges.upkeep.Policy;
 import dev.multipaxos.service.HostUpkeep;
 import java.util.function.Function;
+import dev.multipaxos.ranges.client.RangeClient;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -52,6 +53,7 @@ final class RangeTypes {
     // These fields are null until the host has started. The first state machines are created before then.
     private volatile @Nullable PaxosHost started;
     private volatile @Nullable Maintenance maintenance;
+    private volatile @Nullable RangeClient ownClient;
 
     RangeTypes(IntervalClock clock, int replicas, @Nullable RangeStore store, long heapBytes) {
         this.replicas = replicas;
@@ -111,6 +113,14 @@ final class RangeTypes {
             }
 
             @Override
+            public void advanceClock(int source) {
+                RangeClient client = ownClient;
+                if (client != null) {
+                    client.advanceClockForReader(GroupNames.range(name), source);
+                }
+            }
+
+            @Override
             public void onResized(long bytes, long overwrittenBytes) {
                 if (onDisk == null) {
                     heapGuard.onResized(GroupNames.range(name), bytes, overwrittenBytes);
@@ -128,6 +138,7 @@ final class RangeTypes {
     void startUpkeep(PaxosHost host, HostGroups groups, Caller caller, Policy policy) {
         Maintenance created = new Maintenance(caller, on(host), policy);
         maintenance = created;
+        ownClient = new RangeClient(caller);
         groups.repeat(created::tick, Maintenance.TICK);
         if (onDisk == null) {
             heapGuard.start(caller, host.address());

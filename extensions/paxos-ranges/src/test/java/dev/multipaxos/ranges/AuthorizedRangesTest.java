@@ -10,6 +10,7 @@ import dev.multipaxos.GroupType;
 import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.NodeHealth;
+import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.fixtures.CertificateAuthority;
 import dev.multipaxos.fixtures.Counter;
@@ -137,6 +138,29 @@ class AuthorizedRangesTest {
                 assertThatThrownBy(() -> invoices(removed).put("a", "1"))
                         .hasMessageContaining("client node/2 may not propose");
             }
+        }
+    }
+
+    @Test
+    void a_client_that_may_only_read_uses_views_and_transactions_but_cannot_write() throws IOException {
+        try (RangeServer server = RangeServer.on(host()).tls(member).start();
+                Ranges billing = connect("billing");
+                Ranges viewer = connect("viewer")) {
+            billing.split(invoices(billing), "m");
+            invoices(billing).put("a", "1");
+            invoices(billing).put("z", "2");
+            Table<String, String> table = invoices(viewer);
+
+            List<String> viewed = viewer.view(
+                    view -> view.scan(table).map(Table.Entry::value).toList());
+            List<String> read =
+                    viewer.transact(tx -> tx.scan(table).map(Table.Entry::value).toList());
+
+            assertThat(viewed).containsExactly("1", "2").isEqualTo(read);
+            assertThatThrownBy(() -> table.put("a", "3"))
+                    .isInstanceOf(PaxosException.NotExecuted.class)
+                    .hasMessageContaining("client viewer may not propose");
+            assertThat(failedWork(server)).isEmpty();
         }
     }
 

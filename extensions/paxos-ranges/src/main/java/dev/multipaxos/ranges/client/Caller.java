@@ -16,7 +16,7 @@ import dev.multipaxos.util.Completions;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -36,8 +36,11 @@ public final class Caller {
     final Time time;
     private final Duration deadline;
 
-    /** The highest clock value in any response from a range. */
-    private final AtomicLong seen = new AtomicLong();
+    /** A clock value, and the group that reported it. */
+    private record Seen(long clock, int group) {}
+
+    /** The highest clock value in any response. */
+    private final AtomicReference<Seen> seen = new AtomicReference<>(new Seen(0, GroupNames.DIRECTORY));
 
     /** The format of requests: 2 once a response has shown that all hosts can read format 2, and 0 until then. */
     private volatile int format;
@@ -70,7 +73,22 @@ public final class Caller {
     }
 
     long seen() {
-        return seen.get();
+        return seen.get().clock();
+    }
+
+    /** {@return the group that last reported the value of {@link #seen}} */
+    int seenSource() {
+        return seen.get().group();
+    }
+
+    /** Sends a cheap query to a group, so that {@link #seen} reaches the group's clock. */
+    CompletableFuture<Response> readClock(int group) {
+        return read(
+                group,
+                Groups.Reach.LEADER,
+                group == GroupNames.DIRECTORY
+                        ? Request.newBuilder().setKnows(GroupNames.FIRST)
+                        : Request.newBuilder().setTurn(0));
     }
 
     /** {@return whether requests may use format 2} The first response from the directory determines this. */
@@ -84,11 +102,7 @@ public final class Caller {
      * is sent only occasionally. While the value is ahead of real time, the report is sent often.
      */
     public CompletableFuture<?> reportClock() {
-        return read(
-                        GroupNames.DIRECTORY,
-                        Groups.Reach.LEADER,
-                        Request.newBuilder().setKnows(GroupNames.FIRST))
-                .thenCompose(response -> reportClock(response.getClock()));
+        return readClock(GroupNames.DIRECTORY).thenCompose(response -> reportClock(response.getClock()));
     }
 
     private CompletableFuture<?> reportClock(long reported) {
@@ -117,7 +131,7 @@ public final class Caller {
     public CompletableFuture<Response> propose(int group, Request.Builder command) {
         return call(
                 group,
-                command.setSeen(Math.max(command.getSeen(), seen.get()))
+                command.setSeen(Math.max(command.getSeen(), seen()))
                         .setFormat(format)
                         .build(),
                 request -> groups.propose(group, request));
@@ -142,7 +156,7 @@ public final class Caller {
                 ? callDirectory(request, call, retryBackoff())
                 : callRetryingOverload(request, call, retryBackoff()).handle((response, failure) -> {
                     if (failure == null) {
-                        return accept(response);
+                        return accept(group, response);
                     } else if (Completions.unwrap(failure) instanceof PaxosException.NotHere) {
                         return NO_GROUP;
                     }
@@ -169,7 +183,7 @@ public final class Caller {
     private CompletableFuture<Response> callDirectory(
             Request request, Function<Request, CompletableFuture<Response>> call, RetryBackoff retryBackoff) {
         return callRetryingOverload(request, call, retryBackoff)
-                .thenApply(this::accept)
+                .thenApply(response -> accept(GroupNames.DIRECTORY, response))
                 .exceptionallyCompose(failure -> {
                     if (!(Completions.unwrap(failure) instanceof PaxosException.NotHere)) {
                         return failedFuture(failure);
@@ -182,8 +196,8 @@ public final class Caller {
                 });
     }
 
-    private Response accept(Response response) {
-        seen.accumulateAndGet(response.getClock(), Math::max);
+    private Response accept(int group, Response response) {
+        seen.updateAndGet(known -> response.getClock() < known.clock() ? known : new Seen(response.getClock(), group));
         if (format == 0 && response.getFormat() >= Messages.FORMAT_2) {
             format = Messages.FORMAT_2;
         }

@@ -12,6 +12,7 @@ import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.wire.Span;
+import dev.multipaxos.util.Completions;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;
@@ -35,6 +36,9 @@ public final class RangeClient {
     private final Set<CompletableFuture<?>> finishing = ConcurrentHashMap.newKeySet();
 
     private final Map<Integer, SharedCall<Response>> clockAdvances = new ConcurrentHashMap<>();
+
+    /** The ranges for which {@link #advanceClockForReader} is reading the clock of another group. */
+    private final Set<Integer> readingSource = ConcurrentHashMap.newKeySet();
 
     public RangeClient(Caller caller) {
         this.caller = caller;
@@ -100,12 +104,16 @@ public final class RangeClient {
 
     /**
      * Prepares a retry and then backs off. If the keys have moved, their range is looked up again. If a transaction has
-     * locked the keys, this method tries to learn that transaction's outcome and to finish it.
+     * locked the keys, this method tries to learn that transaction's outcome and to finish it. A client whose commands
+     * are refused waits for the range's leader to do so.
      */
     CompletableFuture<Void> prepareRetry(int range, Span keys, Response response, RetryBackoff retryBackoff) {
         if (response.hasHolder()) {
             return transactionResolver
                     .onBlocked(range, response.getHolder(), retryBackoff)
+                    .exceptionallyCompose(failure -> Completions.unwrap(failure) instanceof PaxosException.NotExecuted
+                            ? Futures.done()
+                            : failedFuture(failure))
                     .thenCompose(ignored ->
                             retryBackoff.pause(() -> TransactionResolver.describe(range, response.getHolder())));
         }
@@ -134,6 +142,22 @@ public final class RangeClient {
                 () -> caller.proposeTimed(range, Request.newBuilder().setHear(Nothing.getDefaultInstance()))
                         .exceptionallyCompose(failure -> failedFuture(Commit.notCommitted(failure)))
                         .whenComplete((response, failure) -> clockAdvances.remove(range, hearing)));
+    }
+
+    /**
+     * Advances a range's clock on behalf of a reader that may not propose. A server calls this for each request of such
+     * a reader, and has at most two calls in flight per range. The clock moves only to the current time or to a value
+     * that this client has itself received from a group, so the reader cannot push it into the future.
+     *
+     * @param source the group whose clock the reader needs; a later command carries that clock
+     */
+    public void advanceClockForReader(int range, int source) {
+        if (source != range && readingSource.add(range)) {
+            Futures.logFailure(Futures.done()
+                    .thenCompose(nothing -> caller.readClock(source))
+                    .whenComplete((response, failure) -> readingSource.remove(range)));
+        }
+        Futures.logFailure(advanceClock(range));
     }
 
     /** Finishes a transaction in the background, after the call has returned. */

@@ -4,6 +4,9 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.ByteString;
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.util.Completions;
+import dev.multipaxos.ranges.proto.RangesProto.Advance;
 import dev.multipaxos.ranges.RangesException;
 import dev.multipaxos.ranges.proto.RangesProto.Read;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
@@ -110,7 +113,7 @@ public final class SnapshotRead implements Source {
     private CompletableFuture<Void> handleRejection(
             int range, Span keys, Response response, RetryBackoff retryBackoff) {
         return switch (response.getStatus()) {
-            case BEHIND -> client.advanceClock(range).thenCompose(heard -> onClockAdvanced(range, heard, retryBackoff));
+            case BEHIND -> advanceClock(range, retryBackoff).thenCompose(heard -> onClockAdvanced(range, heard, retryBackoff));
             case FORGOTTEN ->
                 failedFuture(new RangesException.TooOld("the view reads at " + Time.show(at) + ", but range " + range
                         + " is at " + Time.show(response.getClock())
@@ -118,6 +121,45 @@ public final class SnapshotRead implements Source {
                         + " less in one view, and continue in a new view"));
             default -> client.prepareRetry(range, keys, response, retryBackoff);
         };
+    }
+
+    /** Proposes a command that advances the range's clock. If that is refused, asks the range's server to do so. */
+    private CompletableFuture<Response> advanceClock(int range, RetryBackoff retryBackoff) {
+        return client.advanceClock(range)
+                .exceptionallyCompose(
+                        failure -> Completions.unwrap(failure) instanceof PaxosException.NotExecuted refusal
+                                ? awaitAdvance(range, Long.MAX_VALUE, retryBackoff)
+                                        .exceptionallyCompose(again -> failedFuture(explain(refusal, again)))
+                                : failedFuture(failure));
+    }
+
+    /** A server of an earlier version rejects the request of {@link #awaitAdvance} as invalid. */
+    private static Throwable explain(PaxosException.NotExecuted refusal, Throwable failure) {
+        return Completions.unwrap(failure) instanceof PaxosException.NotExecuted
+                ? new PaxosException.NotExecuted(refusal.getMessage()
+                        + ". For views without the permission to propose, upgrade the range servers")
+                : failure;
+    }
+
+    /**
+     * Polls until the server has advanced the range's clock, or the clock is high enough anyway. Only a command that
+     * follows the first response counts, because an earlier one could make the view stale.
+     *
+     * @param above the clock in the first response; the maximum until then
+     */
+    private CompletableFuture<Response> awaitAdvance(int range, long above, RetryBackoff retryBackoff) {
+        Advance.Builder advance = Advance.newBuilder().setAbove(above).setSource(client.caller.seenSource());
+        return client.caller
+                .read(range, Groups.Reach.LINEARIZABLE, Request.newBuilder().setAdvance(advance))
+                .thenCompose(response -> response.getStatus() != Status.BEHIND || response.getClock() >= at
+                        ? completedFuture(response)
+                        : pauseForClock(range, retryBackoff)
+                                .thenCompose(paused ->
+                                        awaitAdvance(range, Math.min(above, response.getClock()), retryBackoff)));
+    }
+
+    private CompletableFuture<Void> pauseForClock(int range, RetryBackoff retryBackoff) {
+        return retryBackoff.pause(() -> "the clock of range " + range + " has not reached " + Time.show(at));
     }
 
     /**
@@ -134,7 +176,7 @@ public final class SnapshotRead implements Source {
         }
         return at <= heard.getClock() && !retryBackoff.isExpired()
                 ? Futures.done()
-                : retryBackoff.pause(() -> "the clock of range " + range + " has not reached " + Time.show(at));
+                : pauseForClock(range, retryBackoff);
     }
 
     /**

@@ -2,6 +2,7 @@ package dev.multipaxos.ranges.machine;
 
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.ranges.proto.RangesProto.Advance;
 import dev.multipaxos.ranges.proto.RangesProto.Claim;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Response;
@@ -38,6 +39,7 @@ public final class RangeMachine implements StateMachine<Request, Response> {
     private RangeState state;
     private long reportedBytes;
     private long exports;
+    private long heardClock; // the clock after the last hear that this replica executed; only queries use it
 
     /**
      * Creates an empty range in the heap.
@@ -164,7 +166,10 @@ public final class RangeMachine implements StateMachine<Request, Response> {
                 yield Commits.decide(state, command.getDecide());
             }
             case ASK -> Commits.outcome(state, command.getAsk());
-            default -> Messages.response(Status.OK);
+            default -> {
+                heardClock = state.clock;
+                yield Messages.response(Status.OK);
+            }
         };
     }
 
@@ -198,9 +203,18 @@ public final class RangeMachine implements StateMachine<Request, Response> {
             }
             case DESCRIBE -> describe(query);
             case TURN -> turn(query.getTurn());
+            case ADVANCE -> advance(query.getAdvance());
             default -> Messages.invalid(query.getKindCase() + " is no query of a range");
         };
         return complete(response);
+    }
+
+    private Response.Builder advance(Advance advance) {
+        if (heardClock > advance.getAbove()) {
+            return Messages.response(Status.OK);
+        }
+        host.advanceClock(advance.getSource());
+        return Messages.response(Status.BEHIND);
     }
 
     private Response.Builder describe(Request query) {

@@ -13,6 +13,13 @@ public interface ReplicaHost {
     /** {@return the status of the range's group on this host} */
     Optional<GroupStatus> status();
 
+    /**
+     * Proposes a command that advances the range's clock, for a reader that may not propose.
+     *
+     * @param source the group whose clock the range should reach; the reader chooses it, so it may not exist
+     */
+    default void advanceClock(int source) {}
+
     /** Reports the size of the range after it has changed by some kilobytes. */
     default void onResized(long bytes, long overwrittenBytes) {}
 

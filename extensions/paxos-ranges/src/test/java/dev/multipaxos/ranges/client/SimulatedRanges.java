@@ -3,6 +3,8 @@ package dev.multipaxos.ranges.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.multipaxos.GroupStatus;
+import dev.multipaxos.ranges.machine.ReplicaHost;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.ranges.machine.DirectoryMachine;
@@ -47,13 +49,15 @@ final class SimulatedRanges implements Hosting {
     private final Map<Integer, Duration> ahead = new HashMap<>();
     private final SplittableRandom random = new SplittableRandom(1);
     private final long oneWayNanos;
+    private final RangeClient server;
     private long nanos;
     private long order;
 
     SimulatedRanges(Duration roundTrip) {
         this.oneWayNanos = roundTrip.toNanos() / 2;
         Policy byHand = new Policy(Long.MAX_VALUE, Long.MAX_VALUE, Duration.ofDays(1), Duration.ofDays(1));
-        tick(new Maintenance(new Caller(new Link(), null, DEADLINE), this, byHand));
+        this.server = client();
+        tick(new Maintenance(server.caller, this, byHand));
     }
 
     static ByteString bytes(String text) {
@@ -122,8 +126,22 @@ final class SimulatedRanges implements Hosting {
                 group,
                 group == GroupNames.DIRECTORY
                         ? new DirectoryMachine(this::now, () -> true)
-                        : new RangeMachine(GroupNames.of(group), Optional::empty));
+                        : new RangeMachine(GroupNames.of(group), hostOf(group)));
         return Futures.done();
+    }
+
+    private ReplicaHost hostOf(int range) {
+        return new ReplicaHost() {
+            @Override
+            public Optional<GroupStatus> status() {
+                return Optional.empty();
+            }
+
+            @Override
+            public void advanceClock(int source) {
+                server.advanceClockForReader(range, source);
+            }
+        };
     }
 
     @Override
