@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.multipaxos.Codec;
 import dev.multipaxos.GroupType;
-import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.NodeHealth;
 import dev.multipaxos.PaxosException;
@@ -43,7 +42,8 @@ class AuthorizedRangesTest {
     @TempDir
     Path directory;
 
-    private final String address = Ports.freeAddresses(1).get(0);
+    private final List<String> addresses = Ports.freeAddresses(2);
+    private final String address = addresses.get(0);
     private volatile Authorizer rule = OF_THE_GUIDE;
     private CertificateAuthority authority;
     private Tls member;
@@ -60,10 +60,14 @@ class AuthorizedRangesTest {
     }
 
     private PaxosHost.Builder host() {
+        return host(1, Membership.of("1=" + address), member);
+    }
+
+    private PaxosHost.Builder host(int id, Membership membership, Tls tls) {
         return PaxosHost.builder()
-                .member(1, Membership.of("1=" + address))
-                .storage(FileStorage.at(directory.resolve("host")).withSegmentBytes(4 << 20))
-                .transport(NettyTransport.tls(member).withAuthorizer((client, action) -> rule.permits(client, action)));
+                .member(id, membership)
+                .storage(FileStorage.at(directory.resolve("host-" + id)).withSegmentBytes(4 << 20))
+                .transport(NettyTransport.tls(tls).withAuthorizer((client, action) -> rule.permits(client, action)));
     }
 
     private Ranges connect(String client) throws IOException {
@@ -123,16 +127,19 @@ class AuthorizedRangesTest {
     @Test
     void the_certificate_of_a_removed_host_needs_permission_for_ranges() throws IOException {
         Tls second = authority.issue("second", "multipaxos://orders/node/2");
-        PaxosHost.Builder joining = PaxosHost.builder()
-                .join(new Member(2, Ports.freeAddresses(1).get(0)), address)
-                .storage(FileStorage.at(directory.resolve("joined")).withSegmentBytes(4 << 20))
-                .transport(NettyTransport.tls(second).withAuthorizer(OF_THE_GUIDE));
-        try (RangeServer server = RangeServer.on(host()).tls(member).replicas(1).start();
-                PaxosHost joined = joining.start()) {
-            await("host 2 has joined", () -> joined.status().hosts().contains(2));
-            await("host 2 is ready", () -> joined.status().health().isReady());
-            server.host().retire(2).join();
-            await("host 2 is removed", () -> !joined.status().running());
+        Membership both = Membership.of("1=" + address, "2=" + addresses.get(1));
+        try (RangeServer server = RangeServer.on(host(1, both, member))
+                        .tls(member)
+                        .replicas(1)
+                        .start();
+                RangeServer other = RangeServer.on(host(2, both, second))
+                        .tls(second)
+                        .replicas(1)
+                        .start();
+                Ranges billing = connect("billing")) {
+            invoices(billing).put("a", "0");
+            server.host().retire(other.host().assignedId().join()).join();
+            await("host 2 is removed", () -> server.host().status().hosts().equals(List.of(1)));
 
             try (Ranges removed = Ranges.builder().servers(address).tls(second).start()) {
                 assertThatThrownBy(() -> invoices(removed).put("a", "1"))
@@ -151,8 +158,8 @@ class AuthorizedRangesTest {
             invoices(billing).put("z", "2");
             Table<String, String> table = invoices(viewer);
 
-            List<String> viewed = viewer.view(
-                    view -> view.scan(table).map(Table.Entry::value).toList());
+            List<String> viewed =
+                    viewer.view(view -> view.scan(table).map(Table.Entry::value).toList());
             List<String> read =
                     viewer.transact(tx -> tx.scan(table).map(Table.Entry::value).toList());
 
@@ -173,8 +180,8 @@ class AuthorizedRangesTest {
                 Ranges billing = connect("billing")) {
             overfill(billing);
 
-            await("health has a warning", () -> !failedWork(server).isEmpty());
-            assertThat(failedWork(server).get(0)).contains("range 1", "client upkeep may not propose");
+            await("health names the range", () -> failedWork(server).toString().contains("range 1"));
+            assertThat(failedWork(server)).allMatch(text -> text.contains("client upkeep may not propose"));
             assertThat(server.host().status().health().isReady()).isTrue();
 
             rule = (client, action) -> true;

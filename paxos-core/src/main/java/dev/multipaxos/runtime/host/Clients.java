@@ -138,7 +138,8 @@ final class Clients {
             waiting.add(request);
         } else {
             unauthorized.put(route, new ArrayList<>(List.of(request)));
-            Caller forGroup = forGroup(caller, Objects.requireNonNull(group).entry().name());
+            Caller forGroup =
+                    forGroup(caller, Objects.requireNonNull(group).entry().name());
             if (!authorizer.run(
                     () -> Permission.lookupRefusal(forGroup) == null,
                     isPermitted -> onAuthorized(route, caller, isPermitted))) {
@@ -182,9 +183,7 @@ final class Clients {
         if (called.computeIfAbsent(connection, none -> new LinkedHashSet<>()).add(group)) {
             callers.computeIfAbsent(group, none -> new HashSet<>()).add(connection);
         }
-        open.node()
-                .gate()
-                .onClient(connection, forGroup(caller, group.entry().name()), frame);
+        open.node().gate().onClient(connection, forGroup(caller, group.entry().name()), frame);
         open.node().gate().onBurstEnd();
     }
 

@@ -5,14 +5,14 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.ByteString;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.util.Completions;
-import dev.multipaxos.ranges.proto.RangesProto.Advance;
 import dev.multipaxos.ranges.RangesException;
+import dev.multipaxos.ranges.proto.RangesProto.Advance;
 import dev.multipaxos.ranges.proto.RangesProto.Read;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.wire.Span;
+import dev.multipaxos.util.Completions;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -113,7 +113,8 @@ public final class SnapshotRead implements Source {
     private CompletableFuture<Void> handleRejection(
             int range, Span keys, Response response, RetryBackoff retryBackoff) {
         return switch (response.getStatus()) {
-            case BEHIND -> advanceClock(range, retryBackoff).thenCompose(heard -> onClockAdvanced(range, heard, retryBackoff));
+            case BEHIND ->
+                advanceClock(range, retryBackoff).thenCompose(heard -> onClockAdvanced(range, heard, retryBackoff));
             case FORGOTTEN ->
                 failedFuture(new RangesException.TooOld("the view reads at " + Time.show(at) + ", but range " + range
                         + " is at " + Time.show(response.getClock())
@@ -126,8 +127,8 @@ public final class SnapshotRead implements Source {
     /** Proposes a command that advances the range's clock. If that is refused, asks the range's server to do so. */
     private CompletableFuture<Response> advanceClock(int range, RetryBackoff retryBackoff) {
         return client.advanceClock(range)
-                .exceptionallyCompose(
-                        failure -> Completions.unwrap(failure) instanceof PaxosException.NotExecuted refusal
+                .exceptionallyCompose(failure ->
+                        Completions.unwrap(failure) instanceof PaxosException.NotExecuted refusal
                                 ? awaitAdvance(range, Long.MAX_VALUE, retryBackoff)
                                         .exceptionallyCompose(again -> failedFuture(explain(refusal, again)))
                                 : failedFuture(failure));

@@ -15,14 +15,14 @@ import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Span;
 import dev.multipaxos.util.Completions;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Collection;
-import java.util.List;
-import java.util.stream.Stream;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /**
  * Maintains the ranges that a host leads. This class keeps no essential state: each step is recorded in a replicated

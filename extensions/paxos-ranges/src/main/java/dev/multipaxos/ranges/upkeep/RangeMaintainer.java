@@ -1,8 +1,6 @@
 package dev.multipaxos.ranges.upkeep;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.util.Completions;
-import org.jspecify.annotations.Nullable;
 import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.client.Futures;
 import dev.multipaxos.ranges.client.Groups;
@@ -17,10 +15,12 @@ import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Summary;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Span;
+import dev.multipaxos.util.Completions;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

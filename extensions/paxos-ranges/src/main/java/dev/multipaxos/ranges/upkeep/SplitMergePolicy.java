@@ -94,12 +94,12 @@ final class SplitMergePolicy {
             return Futures.done();
         }
         return caller.propose(
-                range,
-                Request.newBuilder()
-                        .setClaim(Claim.newBuilder()
-                                .setId(SLOWDOWN_CLAIM)
-                                .setRenewal(nanos)
-                                .setSlowAbove(limit)))
+                        range,
+                        Request.newBuilder()
+                                .setClaim(Claim.newBuilder()
+                                        .setId(SLOWDOWN_CLAIM)
+                                        .setRenewal(nanos)
+                                        .setSlowAbove(limit)))
                 .thenRun(() -> slowdownDueNanos = nanos + SLOWDOWN_RENEW_NANOS);
     }
 
@@ -115,8 +115,7 @@ final class SplitMergePolicy {
         } else if (now.nanos() - belowThresholdNanos >= TimeUnit.NANOSECONDS.convert(policy.splitAfter())) {
             return split(Measure.CALLS, Math.round(rate) + " requests per second")
                     .thenRun(() -> belowThresholdNanos = now.nanos());
-        } else if (isOversized(summary)
-                && (now.nanos() - walkNanos >= 0 || !walked.equals(summary.getKeys()))) {
+        } else if (isOversized(summary) && (now.nanos() - walkNanos >= 0 || !walked.equals(summary.getKeys()))) {
             return split(Measure.BYTES, summary.getBytes() + " bytes").thenRun(() -> {
                 walked = summary.getKeys();
                 walkNanos = now.nanos() + MIDDLE_EVERY_NANOS;

@@ -142,7 +142,9 @@ class ReadOnlyClientTest {
             @Override
             public CompletableFuture<Response> read(int group, Reach reach, Request query) {
                 return super.read(
-                        group, reach, query.hasAdvance() ? query.toBuilder().clearKind().build() : query);
+                        group,
+                        reach,
+                        query.hasAdvance() ? query.toBuilder().clearKind().build() : query);
             }
         });
 

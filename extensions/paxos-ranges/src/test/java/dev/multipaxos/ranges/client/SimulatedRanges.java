@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.multipaxos.GroupStatus;
-import dev.multipaxos.ranges.machine.ReplicaHost;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.ranges.machine.DirectoryMachine;
 import dev.multipaxos.ranges.machine.RangeMachine;
+import dev.multipaxos.ranges.machine.ReplicaHost;
 import dev.multipaxos.ranges.proto.RangesProto.Interval;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Response;
