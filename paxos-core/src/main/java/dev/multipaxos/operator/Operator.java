@@ -46,7 +46,8 @@ import java.util.function.LongConsumer;
 /**
  * An admin client for a running cluster. It reads the status of members, transfers leadership, and takes snapshots and
  * backups. If a member has an {@link dev.multipaxos.spi.Authorizer}, this client needs the permission {@link
- * dev.multipaxos.spi.Authorizer.Action#OPERATE}. A member rejects the requests if it runs a library version that
+ * dev.multipaxos.spi.Authorizer.Action#OPERATE}. A call that fails after a member has denied it fails with {@link
+ * PaxosException.NotExecuted}, which names that member. A member rejects the requests if it runs a library version that
  * predates this class.
  *
  * <p>A method that takes one address uses only that member. A method that takes a list of addresses uses those
@@ -190,7 +191,7 @@ public final class Operator implements AutoCloseable {
      * @throws PaxosException.Unavailable if no host can confirm that its list is up to date
      */
     public GroupListing listGroups(List<String> hosts) throws IOException {
-        return GroupLister.current(new ClusterProbe(requests.forGroup(null), hosts));
+        return Denials.reported(() -> GroupLister.current(new ClusterProbe(requests.forGroup(null), hosts)));
     }
 
     /**
@@ -198,11 +199,10 @@ public final class Operator implements AutoCloseable {
      * needs no other host, and does not wake any group.
      *
      * @param host the host's address, as {@code host:port}
-     * @return the groups. The future fails with {@link PaxosException.Unavailable} if the host does not respond or
-     *     denies the request
+     * @return the groups. The future fails with {@link PaxosException.Unavailable} if the host does not respond
      */
     public CompletableFuture<GroupListing> listGroups(String host) {
-        return GroupLister.local(requests, host);
+        return Denials.reported(GroupLister.local(requests, host));
     }
 
     /**
@@ -210,11 +210,10 @@ public final class Operator implements AutoCloseable {
      * operate every group.
      *
      * @param host the host's address, as {@code host:port}
-     * @return the status. The future fails with {@link PaxosException.Unavailable} if the host does not respond or
-     *     denies the request
+     * @return the status. The future fails with {@link PaxosException.Unavailable} if the host does not respond
      */
     public CompletableFuture<HostStatus> hostStatus(String host) {
-        return requests.hostStatus(host);
+        return Denials.reported(requests.hostStatus(host));
     }
 
     /**
@@ -225,7 +224,7 @@ public final class Operator implements AutoCloseable {
      * @param host the host's address, as {@code host:port}
      * @param period how long the host stays drained, at most a year; zero ends an earlier drain
      * @return a future that completes when the host has begun the transfers. It fails with
-     *     {@link PaxosException.Unavailable} if the host does not respond or denies the request
+     *     {@link PaxosException.Unavailable} if the host does not respond
      * @throws IllegalArgumentException if the period is negative or too long
      */
     public CompletableFuture<Void> drain(String host, Duration period) {
@@ -233,8 +232,8 @@ public final class Operator implements AutoCloseable {
             throw new IllegalArgumentException("the period must be from zero to a year, not " + period);
         }
         int seconds = (int) period.plusNanos(999_999_999).toSeconds();
-        return requests.sendToHost(host, id -> new HostRequest(id, HostTask.DRAIN, "", 0, seconds), 0)
-                .thenAccept(response -> AdminClient.requireOk(host, response));
+        return Denials.reported(requests.sendToHost(host, id -> new HostRequest(id, HostTask.DRAIN, "", 0, seconds), 0)
+                .thenAccept(response -> AdminClient.requireOk(host, response)));
     }
 
     /**
@@ -262,7 +261,7 @@ public final class Operator implements AutoCloseable {
      *     clusters
      */
     public ClusterSurvey survey(List<String> members, IntPredicate awaited) throws IOException {
-        return new ClusterProbe(requests, members).survey(awaited, true);
+        return Denials.reported(() -> new ClusterProbe(requests, members).survey(awaited, true));
     }
 
     /**
@@ -274,18 +273,17 @@ public final class Operator implements AutoCloseable {
      * @throws IOException if the thread is interrupted
      */
     public ClusterSurvey listMembers(List<String> members) throws IOException {
-        return new ClusterProbe(requests, members).survey(id -> false, false);
+        return Denials.reported(() -> new ClusterProbe(requests, members).survey(id -> false, false));
     }
 
     /**
      * Requests the status of a member.
      *
      * @param member the member's address, as {@code host:port}
-     * @return the status. The future fails with {@link PaxosException.Unavailable} if the member does not respond or
-     *     denies the request
+     * @return the status. The future fails with {@link PaxosException.Unavailable} if the member does not respond
      */
     public CompletableFuture<NodeStatus> status(String member) {
-        return requests.status(member);
+        return Denials.reported(requests.status(member));
     }
 
     /**
@@ -297,8 +295,8 @@ public final class Operator implements AutoCloseable {
      *     transferred
      */
     public CompletableFuture<Integer> transferLeadership(String member, int node) {
-        return requests.require(member, new AdminRequest(Task.TRANSFER_LEADERSHIP, node, 0))
-                .thenCompose(response -> requests.pin(member, (int) response.slot()));
+        return Denials.reported(requests.require(member, new AdminRequest(Task.TRANSFER_LEADERSHIP, node, 0))
+                .thenCompose(response -> requests.pin(member, (int) response.slot())));
     }
 
     /**
@@ -312,13 +310,17 @@ public final class Operator implements AutoCloseable {
      * @throws PaxosException.Unavailable if the intended new leader does not respond, or if no member responds
      */
     public int transferLeadership(List<String> members, int node) throws IOException {
+        return Denials.reported(() -> transferThroughAny(members, node));
+    }
+
+    private int transferThroughAny(List<String> members, int node) throws IOException {
         ClusterProbe probe = new ClusterProbe(requests, members);
         IntPredicate isTarget = id -> id == node || (requests.name() != null && hostOf(id) == node);
         ClusterSurvey survey = probe.survey(isTarget, true);
         for (ClusterSurvey.Entry target : survey.members()) {
             if (isTarget.test(target.id()) && target.status() == null) {
                 throw new PaxosException.Unavailable(
-                        "member " + node + " at " + target.reachedAt() + " does not respond: " + target.failure());
+                        "member " + node + " does not respond:\n  " + target.reachedAt() + ": " + target.failure());
             }
         }
         StringBuilder failures = new StringBuilder(ClusterProbe.failures(survey));
@@ -354,9 +356,9 @@ public final class Operator implements AutoCloseable {
      *     PaxosException.Unavailable}
      */
     public CompletableFuture<Long> snapshot(String member) {
-        return status(member)
+        return Denials.reported(status(member)
                 .thenCompose(status -> requests.snapshot(member, status.log().executedSlot()))
-                .thenApply(AdminResponse::slot);
+                .thenApply(AdminResponse::slot));
     }
 
     /**
@@ -368,7 +370,7 @@ public final class Operator implements AutoCloseable {
      *     with {@link PaxosException.Unavailable}
      */
     public CompletableFuture<EncryptionStatus> finishKeyRotation(String member) {
-        return requests.finishKeyRotation(member);
+        return Denials.reported(requests.finishKeyRotation(member));
     }
 
     /**
@@ -386,6 +388,10 @@ public final class Operator implements AutoCloseable {
      *     confirms that the member is up to date
      */
     public long backUp(String member, OutputStream out) throws IOException {
+        return Denials.reported(() -> copy(member, out));
+    }
+
+    private long copy(String member, OutputStream out) throws IOException {
         Description described = Waits.await(requests.forGroup(null).describe(member));
         if (BootstrapConfigCodec.decode(described.bootstrapRecord()).group() == BootstrapConfig.CATALOG) {
             return backUp(List.of(member), out, BackupOptions.defaults()).slot(); // One host may lack some groups.
@@ -436,8 +442,8 @@ public final class Operator implements AutoCloseable {
         String unique = Long.toHexString(ThreadLocalRandom.current().nextLong());
         Path unfinished = file.resolveSibling(file.getFileName() + "." + unique + ".new");
         try (BackupLease lease = new BackupLease(requests)) {
-            BackupWriter.Taken taken =
-                    BackupWriter.of(requests, members, options.settings()).toFile(unfinished, lease);
+            BackupWriter.Taken taken = Denials.reported(
+                    () -> BackupWriter.of(requests, members, options.settings()).toFile(unfinished, lease));
             requireAbsent(file);
             PrivateFiles.rename(unfinished, file);
             return taken.result();
@@ -465,9 +471,9 @@ public final class Operator implements AutoCloseable {
      */
     public BackupResult backUp(List<String> members, OutputStream out, BackupOptions options) throws IOException {
         try (BackupLease lease = new BackupLease(requests)) {
-            return BackupWriter.of(requests, members, options.settings())
+            return Denials.reported(() -> BackupWriter.of(requests, members, options.settings())
                     .write(out, null, lease)
-                    .result();
+                    .result());
         }
     }
 
@@ -484,14 +490,7 @@ public final class Operator implements AutoCloseable {
      */
     public void follow(Path directory, List<String> members, Duration backupEvery, Consumer<String> listener)
             throws IOException {
-        ContinuousBackup.run(
-                requests,
-                members,
-                directory,
-                backupEvery,
-                BackupOptions.defaults().settings(),
-                listener::accept,
-                true);
+        follow(directory, members, backupEvery, BackupOptions.defaults(), listener::accept, true);
     }
 
     /**
@@ -512,7 +511,22 @@ public final class Operator implements AutoCloseable {
     public void follow(
             Path directory, List<String> members, Duration backupEvery, BackupOptions options, FollowListener listener)
             throws IOException {
-        ContinuousBackup.run(requests, members, directory, backupEvery, options.settings(), listener, false);
+        follow(directory, members, backupEvery, options, listener, false);
+    }
+
+    private void follow(
+            Path directory,
+            List<String> members,
+            Duration backupEvery,
+            BackupOptions options,
+            FollowListener listener,
+            boolean waitsAtStart)
+            throws IOException {
+        try {
+            ContinuousBackup.run(requests, members, directory, backupEvery, options.settings(), listener, waitsAtStart);
+        } catch (PaxosException.Unavailable e) {
+            throw Denials.reported(e);
+        }
     }
 
     /**
@@ -523,7 +537,8 @@ public final class Operator implements AutoCloseable {
      * @throws PaxosException.Unavailable if no such member responds; the message gives the reason for each member
      */
     public String follower(List<String> members) throws IOException {
-        return new ClusterProbe(requests, members).sources(id -> true).get(0).reachedAt();
+        return Denials.reported(() ->
+                new ClusterProbe(requests, members).sources(id -> true).get(0).reachedAt());
     }
 
     /** Closes the transport. Pending requests fail. */

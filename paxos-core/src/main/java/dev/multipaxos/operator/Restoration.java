@@ -417,7 +417,8 @@ public final class Restoration implements AutoCloseable {
      * @param operator the operator that sends the requests
      * @param hosts the addresses of some hosts, as {@code host:port}
      * @throws IOException if there is a {@link #shortfall}, or the source cannot be read
-     * @throws PaxosException.NotExecuted if a group with this name exists, or the hosts cannot run the group
+     * @throws PaxosException.NotExecuted if a group with this name exists, the hosts cannot run the group, or they deny
+     *     the request
      * @throws PaxosException.Unavailable if a host does not receive the data
      * @throws PaxosException.InvalidConfiguration if {@link #withoutSessions} was called
      */
@@ -429,7 +430,11 @@ public final class Restoration implements AutoCloseable {
                     List.of("a restore into a running cluster cannot end the old sessions; they expire by themselves"));
         }
         requireUsable();
-        groups.upload(operator.requests().forGroup(null), hosts);
+        try {
+            groups.upload(operator.requests().forGroup(null), hosts);
+        } catch (PaxosException.Unavailable e) {
+            throw Denials.reported(e);
+        }
     }
 
     private void requireUsable() throws IOException {

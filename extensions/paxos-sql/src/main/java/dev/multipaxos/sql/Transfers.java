@@ -1,5 +1,7 @@
 package dev.multipaxos.sql;
 
+import dev.multipaxos.PaxosException;
+import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.session.Sessions;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.transfer.Exporter;
@@ -19,7 +21,7 @@ final class Transfers {
         try {
             ScriptRunner.run(sessions, script);
         } catch (SqlFailure e) {
-            throw Conversions.exception(e.failure());
+            throw exception(e);
         }
     }
 
@@ -27,7 +29,7 @@ final class Transfers {
         try {
             return waitsForCluster ? Importer.runWhenAvailable(sessions, file) : Importer.run(sessions, file);
         } catch (SqlFailure e) {
-            throw Conversions.exception(e.failure());
+            throw exception(e);
         }
     }
 
@@ -35,7 +37,14 @@ final class Transfers {
         try {
             Exporter.run(sessions, file);
         } catch (SqlFailure e) {
-            throw Conversions.exception(e.failure());
+            throw exception(e);
         }
+    }
+
+    /** A denial says nothing about the SQL, so it is reported like any other denied command. */
+    private static RuntimeException exception(SqlFailure failure) {
+        return failure.kind() == Failure.Kind.DENIED
+                ? new PaxosException.NotExecuted(failure.failure().getMessage())
+                : Conversions.exception(failure.failure());
     }
 }

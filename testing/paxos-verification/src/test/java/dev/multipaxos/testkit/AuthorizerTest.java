@@ -2,6 +2,7 @@ package dev.multipaxos.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
@@ -11,19 +12,25 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.Operator;
 import dev.multipaxos.spi.Authorizer;
 import dev.multipaxos.spi.Authorizer.Action;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
+import dev.multipaxos.util.Completions;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the authorization of clients over TCP. */
 @Timeout(120)
@@ -104,7 +111,7 @@ class AuthorizerTest {
     }
 
     @Test
-    void operator_requests_are_authorized_too() throws IOException {
+    void operator_requests_are_authorized_too(@TempDir Path directory) throws IOException {
         try (PaxosNode<Long, Long> node = started();
                 Operator operator = Operator.start(NettyTransport.tcp())) {
             assertThat(operator.status(addresses[0]).join().node())
@@ -113,9 +120,29 @@ class AuthorizerTest {
             permitted = EnumSet.complementOf(EnumSet.of(Action.OPERATE));
             refuses(
                     () -> operator.status(addresses[0]).join(),
-                    PaxosException.Unavailable.class,
+                    PaxosException.NotExecuted.class,
                     "a client without a name may not operate this member");
+            List<String> members = List.of(addresses[0]);
+            OutputStream nowhere = OutputStream.nullOutputStream();
+            assertDenied(() -> operator.snapshot(addresses[0]).join());
+            assertDenied(() -> operator.finishKeyRotation(addresses[0]).join());
+            assertDenied(() -> operator.transferLeadership(addresses[0], 1).join());
+            assertDenied(() -> operator.transferLeadership(members, 0));
+            assertDenied(() -> operator.transferLeadership(members, 1));
+            assertDenied(() -> operator.follower(members));
+            assertDenied(() -> operator.backUp(addresses[0], nowhere));
+            assertDenied(() -> operator.backUp(members, nowhere, BackupOptions.defaults()));
+            assertDenied(() -> operator.backUp(members, directory.resolve("file"), BackupOptions.defaults()));
+            assertDenied(() -> operator.follow(directory.resolve("continuous"), members, LONG, event -> {}));
         }
+    }
+
+    /** Checks that an operator's call fails with the denial, and not with an exception that invites a retry. */
+    static void assertDenied(ThrowingCallable call) {
+        assertThat(Completions.unwrap(catchThrowable(call)))
+                .isInstanceOf(PaxosException.NotExecuted.class)
+                .hasMessageContaining("denied by the authorizer")
+                .hasMessageNotContainingAny("does not respond", "no member", "no host");
     }
 
     @Test

@@ -14,6 +14,7 @@ import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.GroupInfo;
 import dev.multipaxos.operator.GroupListing;
 import dev.multipaxos.operator.Operator;
@@ -35,6 +36,7 @@ import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.HelloCodec;
 import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -151,6 +153,20 @@ class HostAuthorizerTest {
                     .hasCauseInstanceOf(PaxosException.NotExecuted.class)
                     .hasMessageContaining("denied by the authorizer");
         }
+    }
+
+    @Test
+    void an_operator_reports_the_denials_of_a_host_as_denials() {
+        List<String> hosts = List.of(address);
+        OutputStream nowhere = OutputStream.nullOutputStream();
+        AuthorizerTest.assertDenied(() -> operator.group("secret").survey(hosts, id -> true));
+
+        permitsHostActions = false;
+        AuthorizerTest.assertDenied(() -> operator.backUp(hosts, nowhere, BackupOptions.defaults()));
+        AuthorizerTest.assertDenied(() -> operator.hostStatus(address).join());
+        AuthorizerTest.assertDenied(() -> operator.listGroups(address).join());
+        AuthorizerTest.assertDenied(() -> operator.listGroups(hosts));
+        AuthorizerTest.assertDenied(() -> operator.drain(address, Duration.ZERO).join());
     }
 
     /** A client that is denied access must not be able to tell whether a group of that name exists. */
