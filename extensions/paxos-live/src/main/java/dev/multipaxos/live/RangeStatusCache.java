@@ -113,6 +113,7 @@ final class RangeStatusCache implements AutoCloseable {
         fields.put("held", range.held());
         fields.put("decided", range.decided());
         fields.put("transferring", range.transferring());
+        fields.put("unreachable", range.unreachable());
         return fields;
     }
 

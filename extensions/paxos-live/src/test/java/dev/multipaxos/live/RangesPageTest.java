@@ -105,6 +105,41 @@ class RangesPageTest {
 
     @Test
     @Tag("slow")
+    void a_browser_shows_a_stopped_host_as_stopped() throws IOException {
+        Optional<Path> program = Browser.program();
+        assumeTrue(program.isPresent(), "Chromium is not on the PATH and -Dchromium=FILE is not set");
+        List<String> addresses = Ports.freeAddresses(3);
+        Membership membership =
+                Membership.of("1=" + addresses.get(0), "2=" + addresses.get(1), "3=" + addresses.get(2));
+        List<RangeServer> servers = IntStream.rangeClosed(1, 3)
+                .mapToObj(id -> RangeServer.on(PaxosHost.builder()
+                                .member(id, membership)
+                                .storage(new MemoryStorage())
+                                .transport(NettyTransport.tcp()))
+                        .start())
+                .toList();
+        try (Ranges client = Ranges.builder()
+                        .servers(addresses.get(0))
+                        .deadline(TIMEOUT)
+                        .start();
+                RangesPage page = RangesPage.of(client, "0");
+                Browser browser = new Browser(program.get())) {
+            Browser.Tab tab = open(browser, page, 1280, "1 range on 3 hosts");
+            tab.await("at('map').textContent", text -> assertThat(text).doesNotContain("stopped"));
+
+            servers.get(2).close();
+
+            tab.await(
+                    "[...document.querySelectorAll('.host.stopped .name')].map(name => name.textContent).join()",
+                    text -> assertThat(text).isEqualTo("Host 3"));
+            assertThat(tab.value("at('trouble').textContent")).contains("Host 3 is stopped or unreachable.");
+        } finally {
+            servers.forEach(RangeServer::close);
+        }
+    }
+
+    @Test
+    @Tag("slow")
     void a_browser_shows_up_to_a_thousand_ranges_and_renders_keys_as_text() throws IOException {
         Optional<Path> program = Browser.program();
         assumeTrue(program.isPresent(), "Chromium is not on the PATH and -Dchromium=FILE is not set");

@@ -4,6 +4,7 @@ import dev.multipaxos.GroupStatus;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.ranges.client.Caller;
+import dev.multipaxos.ranges.client.RangeClient;
 import dev.multipaxos.ranges.machine.DirectoryMachine;
 import dev.multipaxos.ranges.machine.DiskRanges;
 import dev.multipaxos.ranges.machine.RangeMachine;
@@ -14,18 +15,17 @@ import dev.multipaxos.ranges.upkeep.HeapGuard;
 import dev.multipaxos.ranges.upkeep.HeapRanges;
 import dev.multipaxos.ranges.upkeep.Hosting;
 import dev.multipaxos.ranges.upkeep.Maintenance;
+import dev.multipaxos.ranges.upkeep.Policy;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Messages;
-import dev.multipaxos.ranges.upkeep.Policy;
 import dev.multipaxos.service.HostUpkeep;
-import java.util.function.Function;
-import dev.multipaxos.ranges.client.RangeClient;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,15 +55,15 @@ final class RangeTypes {
     private volatile @Nullable Maintenance maintenance;
     private volatile @Nullable RangeClient ownClient;
 
+    /** Refreshed with each maintenance tick, because the host's status is too costly to compute for each query. */
+    private volatile List<Integer> unreachable = List.of();
+
     RangeTypes(IntervalClock clock, int replicas, @Nullable RangeStore store, long heapBytes) {
         this.replicas = replicas;
         this.heapBytes = heapBytes;
         this.heapGuard = new HeapGuard(heapBytes);
         this.directory = GroupType.of(
-                        GroupNames.DIRECTORY_TYPE,
-                        new DirectoryFactory(clock),
-                        Messages.REQUESTS,
-                        Messages.RESPONSES)
+                        GroupNames.DIRECTORY_TYPE, new DirectoryFactory(clock), Messages.REQUESTS, Messages.RESPONSES)
                 .withFeatureLevel(Messages.FORMAT_2_LEVEL);
         this.onDisk = store == null ? null : new DiskRanges(store, heapBytes, this::hostOf);
         this.ranges = onDisk != null
@@ -113,6 +113,11 @@ final class RangeTypes {
             }
 
             @Override
+            public List<Integer> unreachable() {
+                return unreachable;
+            }
+
+            @Override
             public void advanceClock(int source) {
                 RangeClient client = ownClient;
                 if (client != null) {
@@ -139,7 +144,12 @@ final class RangeTypes {
         Maintenance created = new Maintenance(caller, on(host), policy);
         maintenance = created;
         ownClient = new RangeClient(caller);
-        groups.repeat(created::tick, Maintenance.TICK);
+        groups.repeat(
+                () -> {
+                    unreachable = host.status().unreachable();
+                    created.tick();
+                },
+                Maintenance.TICK);
         if (onDisk == null) {
             heapGuard.start(caller, host.address());
             groups.repeat(

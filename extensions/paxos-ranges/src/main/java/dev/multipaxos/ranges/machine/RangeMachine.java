@@ -218,8 +218,10 @@ public final class RangeMachine implements StateMachine<Request, Response> {
     }
 
     private Response.Builder describe(Request query) {
-        Summary.Builder summary =
-                Summaries.of(state, traffic, query).setPinBytes(host.pinBytes()).setExports(exports);
+        Summary.Builder summary = Summaries.of(state, traffic, query)
+                .setPinBytes(host.pinBytes())
+                .setExports(exports)
+                .addAllUnreachable(host.unreachable());
         host.status().ifPresent(group -> summary.addAllHosts(group.hosts()).setLeader(group.leader()));
         return Messages.response(Status.OK).setSummary(summary);
     }

@@ -1,6 +1,7 @@
 package dev.multipaxos.ranges.machine;
 
 import dev.multipaxos.GroupStatus;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -12,6 +13,11 @@ public interface ReplicaHost {
 
     /** {@return the status of the range's group on this host} */
     Optional<GroupStatus> status();
+
+    /** {@return the hosts of the cluster that this host cannot reach} */
+    default List<Integer> unreachable() {
+        return List.of();
+    }
 
     /**
      * Proposes a command that advances the range's clock, for a reader that may not propose.
