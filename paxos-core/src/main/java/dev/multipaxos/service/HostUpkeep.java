@@ -8,7 +8,7 @@ import java.util.List;
  */
 public interface HostUpkeep {
 
-    /** {@return whether a caller with a member's certificate may propose to this group and read it without permission} */
+    /** {@return whether a caller with a member's certificate needs no permission to propose to and read a group} */
     boolean maintains(String group);
 
     /** {@return a sentence for each piece of this host's work that keeps failing, for the host's health} */
