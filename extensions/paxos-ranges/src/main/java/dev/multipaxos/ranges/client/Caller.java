@@ -1,5 +1,6 @@
 package dev.multipaxos.ranges.client;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.multipaxos.PaxosException;
@@ -73,12 +74,12 @@ public final class Caller {
     }
 
     long seen() {
-        return seen.get().clock();
+        return requireNonNull(seen.get()).clock();
     }
 
     /** {@return the group that last reported the value of {@link #seen}} */
     int seenSource() {
-        return seen.get().group();
+        return requireNonNull(seen.get()).group();
     }
 
     /** Sends a cheap query to a group, so that {@link #seen} reaches the group's clock. */
