@@ -9,6 +9,7 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.Watch;
 import dev.multipaxos.micrometer.PaxosMetrics;
 import dev.multipaxos.settings.PaxosSettings;
+import dev.multipaxos.spi.Authorizer;
 import dev.multipaxos.sql.SqlDatabase;
 import java.util.List;
 import javax.sql.DataSource;
@@ -87,9 +88,11 @@ final class MemberConfiguration {
             StateMachine<?, ?> machine,
             PaxosSettings settings,
             BeanFactory beans,
+            ObjectProvider<Authorizer> authorizers,
             ObjectProvider<NodeCustomizer> customizers,
             ListenerBeans listeners) {
-        PaxosNode.Builder<?, ?> builder = settings.configure(CodecResolver.builder(machine, beans));
+        PaxosNode.Builder<?, ?> builder =
+                AuthorizerBean.addTo(settings, authorizers).configure(CodecResolver.builder(machine, beans));
         customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
         listeners.of(NodeListener.class).forEach(builder::listener);
         return builder.start();
@@ -102,10 +105,12 @@ final class MemberConfiguration {
     PaxosHost paxosHost(
             List<GroupType<?, ?, ?>> types,
             PaxosSettings settings,
+            ObjectProvider<Authorizer> authorizers,
             ObjectProvider<HostCustomizer> customizers,
             ListenerBeans listeners) {
-        PaxosHost.Builder builder =
-                settings.configure(PaxosHost.builder()).types(types.toArray(GroupType<?, ?, ?>[]::new));
+        PaxosHost.Builder builder = AuthorizerBean.addTo(settings, authorizers)
+                .configure(PaxosHost.builder())
+                .types(types.toArray(GroupType<?, ?, ?>[]::new));
         customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
         listeners.of(HostListener.class).forEach(builder::listener);
         return builder.start();
@@ -149,10 +154,13 @@ final class MemberConfiguration {
         @Lazy(false)
         @ConditionalOnMissingBean
         SqlDatabase paxosDatabase(
-                PaxosSettings settings, ObjectProvider<NodeCustomizer> customizers, ListenerBeans listeners) {
+                PaxosSettings settings,
+                ObjectProvider<Authorizer> authorizers,
+                ObjectProvider<NodeCustomizer> customizers,
+                ListenerBeans listeners) {
             return SqlDatabase.builder(settings.directory())
                     .node(builder -> {
-                        settings.configureWithoutStorage(builder);
+                        AuthorizerBean.addTo(settings, authorizers).configureWithoutStorage(builder);
                         customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
                         listeners.of(NodeListener.class).forEach(builder::listener);
                     })
