@@ -4,6 +4,7 @@ import dev.multipaxos.GroupStatus;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.ranges.client.Caller;
+import dev.multipaxos.ranges.client.RangeClient;
 import dev.multipaxos.ranges.machine.DirectoryMachine;
 import dev.multipaxos.ranges.machine.DiskRanges;
 import dev.multipaxos.ranges.machine.RangeMachine;
@@ -14,14 +15,17 @@ import dev.multipaxos.ranges.upkeep.HeapGuard;
 import dev.multipaxos.ranges.upkeep.HeapRanges;
 import dev.multipaxos.ranges.upkeep.Hosting;
 import dev.multipaxos.ranges.upkeep.Maintenance;
+import dev.multipaxos.ranges.upkeep.Policy;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Messages;
+import dev.multipaxos.service.HostUpkeep;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,18 +50,20 @@ final class RangeTypes {
         return thread;
     });
 
-    /** Null until the host has started. The first state machines are created before then. */
+    // These fields are null until the host has started. The first state machines are created before then.
     private volatile @Nullable PaxosHost started;
+    private volatile @Nullable Maintenance maintenance;
+    private volatile @Nullable RangeClient ownClient;
+
+    /** Refreshed with each maintenance tick, because the host's status is too costly to compute for each query. */
+    private volatile List<Integer> unreachable = List.of();
 
     RangeTypes(IntervalClock clock, int replicas, @Nullable RangeStore store, long heapBytes) {
         this.replicas = replicas;
         this.heapBytes = heapBytes;
         this.heapGuard = new HeapGuard(heapBytes);
         this.directory = GroupType.of(
-                        GroupNames.DIRECTORY_TYPE,
-                        name -> new DirectoryMachine(() -> HostGroups.reading(clock), this::allReadFormat2),
-                        Messages.REQUESTS,
-                        Messages.RESPONSES)
+                        GroupNames.DIRECTORY_TYPE, new DirectoryFactory(clock), Messages.REQUESTS, Messages.RESPONSES)
                 .withFeatureLevel(Messages.FORMAT_2_LEVEL);
         this.onDisk = store == null ? null : new DiskRanges(store, heapBytes, this::hostOf);
         this.ranges = onDisk != null
@@ -67,6 +73,31 @@ final class RangeTypes {
                         new HeapRanges(heapGuard, name -> new RangeMachine(name, hostOf(name))),
                         Messages.REQUESTS,
                         Messages.RESPONSES);
+    }
+
+    /** Creates the directory. The host also finds the upkeep of all ranges here. */
+    private final class DirectoryFactory implements Function<String, DirectoryMachine>, HostUpkeep {
+        private final IntervalClock clock;
+
+        DirectoryFactory(IntervalClock clock) {
+            this.clock = clock;
+        }
+
+        @Override
+        public DirectoryMachine apply(String name) {
+            return new DirectoryMachine(() -> HostGroups.reading(clock), RangeTypes.this::allReadFormat2);
+        }
+
+        @Override
+        public boolean maintains(String group) {
+            return GroupNames.isOfRanges(group);
+        }
+
+        @Override
+        public List<String> problems() {
+            Maintenance running = maintenance;
+            return running == null ? List.of() : running.problems();
+        }
     }
 
     private boolean allReadFormat2() {
@@ -79,6 +110,19 @@ final class RangeTypes {
             @Override
             public Optional<GroupStatus> status() {
                 return RangeTypes.this.status(name);
+            }
+
+            @Override
+            public List<Integer> unreachable() {
+                return unreachable;
+            }
+
+            @Override
+            public void advanceClock(int source) {
+                RangeClient client = ownClient;
+                if (client != null) {
+                    client.advanceClockForReader(GroupNames.range(name), source);
+                }
             }
 
             @Override
@@ -95,8 +139,17 @@ final class RangeTypes {
         };
     }
 
-    /** Starts the periodic work that limits the heap usage of the replicas. */
-    void startTimers(PaxosHost host, HostGroups groups, Caller caller) {
+    /** Starts the maintenance, and the periodic work that limits the heap usage of the replicas. */
+    void startUpkeep(PaxosHost host, HostGroups groups, Caller caller, Policy policy) {
+        Maintenance created = new Maintenance(caller, on(host), policy);
+        maintenance = created;
+        ownClient = new RangeClient(caller);
+        groups.repeat(
+                () -> {
+                    unreachable = host.status().unreachable();
+                    created.tick();
+                },
+                Maintenance.TICK);
         if (onDisk == null) {
             heapGuard.start(caller, host.address());
             groups.repeat(
@@ -120,7 +173,7 @@ final class RangeTypes {
         return host == null ? Optional.empty() : host.group(ranges, name).status();
     }
 
-    Hosting on(PaxosHost host) {
+    private Hosting on(PaxosHost host) {
         started = host;
         CompletableFuture<Integer> self = host.assignedId();
         return new Hosting() {

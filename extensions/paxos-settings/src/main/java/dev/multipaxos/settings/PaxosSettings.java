@@ -7,6 +7,7 @@ import dev.multipaxos.PaxosHost;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Timing;
+import dev.multipaxos.spi.Authorizer;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.storage.StorageKeys;
 import dev.multipaxos.transport.netty.NettyOptions;
@@ -17,10 +18,12 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Properties;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Immutable settings of a node or host, read from keys that start with {@code multipaxos.} or {@code MULTIPAXOS_}.
@@ -29,9 +32,15 @@ import java.util.function.Consumer;
  */
 public final class PaxosSettings {
     private final Values values;
+    private final @Nullable Authorizer authorizer;
 
     private PaxosSettings(Values values) {
+        this(values, null);
+    }
+
+    private PaxosSettings(Values values, @Nullable Authorizer authorizer) {
         this.values = values;
+        this.authorizer = authorizer;
     }
 
     /** {@return the settings in this process's environment variables} */
@@ -60,7 +69,14 @@ public final class PaxosSettings {
 
     /** {@return the settings of both sources; for a key that both have, the value comes from the overrides} */
     public PaxosSettings overriddenBy(PaxosSettings overrides) {
-        return new PaxosSettings(values.overriddenBy(overrides.values));
+        return new PaxosSettings(
+                values.overriddenBy(overrides.values),
+                overrides.authorizer != null ? overrides.authorizer : authorizer);
+    }
+
+    /** {@return a copy whose transport restricts its clients, as with {@link NettyTransport#withAuthorizer}} */
+    public PaxosSettings withAuthorizer(Authorizer authorizer) {
+        return new PaxosSettings(values, Objects.requireNonNull(authorizer, "authorizer"));
     }
 
     /** {@return the data directory} */
@@ -186,7 +202,9 @@ public final class PaxosSettings {
 
     private NettyTransport transport() {
         NettyOptions options = values.apply(NettyOptions.defaults(), Keys.TRANSPORT);
-        return values.hasPrefix("tls.") ? NettyTransport.tls(tls(), options) : NettyTransport.tcp(options);
+        NettyTransport transport =
+                values.hasPrefix("tls.") ? NettyTransport.tls(tls(), options) : NettyTransport.tcp(options);
+        return authorizer == null ? transport : transport.withAuthorizer(authorizer);
     }
 
     private Tls tls() {
