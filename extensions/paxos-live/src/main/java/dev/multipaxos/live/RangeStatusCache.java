@@ -113,7 +113,6 @@ final class RangeStatusCache implements AutoCloseable {
         fields.put("held", range.held());
         fields.put("decided", range.decided());
         fields.put("transferring", range.transferring());
-        fields.put("unreachable", range.unreachable());
         return fields;
     }
 

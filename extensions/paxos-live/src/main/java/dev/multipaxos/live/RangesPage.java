@@ -4,7 +4,9 @@ import dev.multipaxos.ranges.RangeStatus;
 import dev.multipaxos.ranges.Ranges;
 import java.io.UncheckedIOException;
 import java.net.URI;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -23,9 +25,15 @@ import org.jspecify.annotations.Nullable;
 public final class RangesPage implements AutoCloseable {
     private final String page = PageServer.resource("ranges.html");
     private final RangeStatusCache survey;
+    private final Supplier<List<Integer>> unreachable;
     private final PageServer server;
 
     RangesPage(Supplier<List<RangeStatus>> status, String address) {
+        this(status, List::of, address);
+    }
+
+    private RangesPage(Supplier<List<RangeStatus>> status, Supplier<List<Integer>> unreachable, String address) {
+        this.unreachable = unreachable;
         this.survey = new RangeStatusCache(status, System::nanoTime);
         this.server = PageServer.at(PageAddress.of(address), this::find);
     }
@@ -43,7 +51,7 @@ public final class RangesPage implements AutoCloseable {
     @SuppressWarnings("exports")
     public static RangesPage of(Ranges client, String address) {
         Objects.requireNonNull(client, "client");
-        return new RangesPage(client::status, Objects.requireNonNull(address, "address"));
+        return new RangesPage(client::status, client::unreachableHosts, Objects.requireNonNull(address, "address"));
     }
 
     /** {@return the URI to open in a browser} */
@@ -54,9 +62,15 @@ public final class RangesPage implements AutoCloseable {
     private PageServer.@Nullable Reply find(PageServer.Request request) {
         return switch (request.path()) {
             case "/" -> new PageServer.Reply(200, "text/html", page);
-            case "/ranges" -> new PageServer.Reply(200, "application/json", Json.of(survey.poll()));
+            case "/ranges" -> new PageServer.Reply(200, "application/json", Json.of(data()));
             default -> null;
         };
+    }
+
+    private Map<String, Object> data() {
+        Map<String, Object> data = new HashMap<>(survey.poll());
+        data.put("unreachable", unreachable.get());
+        return data;
     }
 
     /** Stops the page immediately, even if browsers are connected. The client keeps running. */

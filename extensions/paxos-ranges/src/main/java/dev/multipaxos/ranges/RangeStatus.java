@@ -25,8 +25,6 @@ import java.util.Objects;
  * @param decided the number of two-phase commits that this range has coordinated and that other ranges have yet to
  *     finish, capped at 1,024
  * @param transferring whether the range is splitting or merging
- * @param unreachable the hosts of the cluster that the responding host cannot reach, for example because they have
- *     stopped, in ascending order
  */
 public record RangeStatus(
         int range,
@@ -39,24 +37,7 @@ public record RangeStatus(
         long calls,
         int held,
         int decided,
-        boolean transferring,
-        List<Integer> unreachable) {
-
-    /** Creates a status without unreachable hosts. */
-    public RangeStatus(
-            int range,
-            String start,
-            boolean pinned,
-            boolean answers,
-            List<Integer> hosts,
-            int leader,
-            long bytes,
-            long calls,
-            int held,
-            int decided,
-            boolean transferring) {
-        this(range, start, pinned, answers, hosts, leader, bytes, calls, held, decided, transferring, List.of());
-    }
+        boolean transferring) {
 
     static RangeStatus of(RangeAdmin.Described described) {
         Route route = described.route();
@@ -72,7 +53,6 @@ public record RangeStatus(
                 summary.getCalls(),
                 summary.getHoldersCount(),
                 summary.getDecisionsCount(),
-                summary.getTransferring(),
-                List.copyOf(summary.getUnreachableList()));
+                summary.getTransferring());
     }
 }

@@ -56,6 +56,7 @@ public final class Ranges implements AutoCloseable {
 
     private final HostGroups groups;
     private final ThreadLocal<Boolean> isInTransaction = ThreadLocal.withInitial(() -> false);
+    private volatile List<Integer> unreachableHosts = List.of();
     final RangeClient client;
     final RangeAdmin rangeAdmin;
 
@@ -242,7 +243,23 @@ public final class Ranges implements AutoCloseable {
      * method waits until the deadline.
      */
     public List<RangeStatus> status() {
-        return await(rangeAdmin::describe, false).stream().map(RangeStatus::of).toList();
+        List<RangeAdmin.Described> ranges = await(rangeAdmin::describe, false);
+        unreachableHosts = ranges.stream()
+                .map(RangeAdmin.Described::summary)
+                .filter(Objects::nonNull)
+                .flatMap(summary -> summary.getUnreachableList().stream())
+                .distinct()
+                .sorted()
+                .toList();
+        return ranges.stream().map(RangeStatus::of).toList();
+    }
+
+    /**
+     * {@return the hosts that another host could not reach at the last call of {@link #status}, in ascending order}
+     * Such a host has usually stopped. This method sends no request.
+     */
+    public List<Integer> unreachableHosts() {
+        return unreachableHosts;
     }
 
     /**

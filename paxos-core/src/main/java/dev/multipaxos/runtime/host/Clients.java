@@ -187,7 +187,7 @@ final class Clients {
         open.node().gate().onBurstEnd();
     }
 
-    /** {@return the caller with its permissions for a group} A host's own upkeep needs none (decision 104). */
+    /** {@return the caller with its permissions for a group} A host's own upkeep needs none (decision 102). */
     private Caller forGroup(Caller caller, String group) {
         Caller forGroup = Permission.forGroup(caller, group);
         return isHost(caller) && host.settings().upkeep().anyMatch(upkeep -> upkeep.maintains(group))
