@@ -94,6 +94,7 @@ public final class SqlDatabase implements AutoCloseable {
      */
     public <T extends @Nullable Object> T read(Consistency consistency, SqlQuery<T> query) {
         Objects.requireNonNull(query, "query");
+        machine.awaitAdmission();
         try (Readers.Opening opening = new Readers.Opening()) {
             Connection connection = Futures.await(machine.beginRead(consistency, opening, node::read))
                     .connection();
@@ -236,6 +237,10 @@ public final class SqlDatabase implements AutoCloseable {
      */
     public DataSource dataSource(String settings) {
         return new SessionDataSource(sessions(), settings);
+    }
+
+    Readers readers() {
+        return machine.readers();
     }
 
     Sessions sessions() {

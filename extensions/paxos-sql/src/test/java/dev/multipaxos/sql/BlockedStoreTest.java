@@ -16,10 +16,14 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests transactions that block writers, and readers that keep SQLite's write-ahead log (WAL) from shrinking. */
 @Tag("slow")
@@ -55,36 +59,44 @@ class BlockedStoreTest {
         }
     }
 
-    /** Each reader spans 8 MiB of writes, so no checkpoint ever comes close to the end of the WAL. */
-    @Test
-    void the_wal_stays_short_although_short_readers_always_overlap() throws Exception {
-        List<Readers.Reader> open = new CopyOnWriteArrayList<>();
-        try (LocalMember member = new LocalMember(directory, new ArrayList<>(), moment -> {
-            if (moment.equals("the writer waits for readers")) {
-                open.forEach(Readers.Reader::close);
+    /** A reader ends only when another one has begun, or is being held back. */
+    @ParameterizedTest
+    @EnumSource(
+            value = Route.class,
+            names = {"LEADER", "REMOTE"})
+    void the_wal_is_truncated_although_short_readers_always_overlap(Route route) throws Exception {
+        ExecutorService thread = Executors.newSingleThreadExecutor();
+        try (JdbcCluster cluster = new JdbcCluster(directory, 1);
+                Connection writer = cluster.connect(Route.LEADER);
+                Connection even = cluster.connect(route);
+                Connection odd = cluster.connect(route)) {
+            update(writer, "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
+            List<Connection> readers = List.of(even, odd);
+            for (Connection reader : readers) {
+                reader.setReadOnly(true);
+                reader.setAutoCommit(false);
             }
-        })) {
-            member.upgrade();
-            member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
+            Path sql = directory.resolve("member-1/sql");
+            Path wal = wal(sql);
             long largest = 0;
-            for (int round = 0; round < 25 || walBytes() > 32 * MIB; round++) {
-                overlap(member, open);
-                member.update("REPLACE INTO t VALUES(1, zeroblob(?))", 8 * MIB + round);
-                member.machine().checkpoint();
-                member.query("SELECT 1"); // waits for the apply thread
-                largest = Math.max(largest, walBytes());
-                assertThat(round).as("the rounds until a truncation").isLessThan(60);
+            for (int round = 0; largest < 64 * MIB || wal.toFile().length() >= largest; round++) {
+                Connection next = readers.get(round % 2);
+                Future<String> begun = thread.submit(() -> query(next, "SELECT count(*) FROM t"));
+                Await.until(
+                        "a read begins or waits",
+                        () -> begun.isDone()
+                                || !cluster.leader().readers().admission().isDone());
+                readers.get(1 - round % 2).commit();
+                begun.get();
+                update(writer, "REPLACE INTO t VALUES(1, zeroblob(" + (500_000 + round) + "))");
+                largest = wal.equals(wal(sql)) ? Math.max(largest, wal.toFile().length()) : 0;
+                wal = wal(sql);
+                assertThat(round).as("the rounds without a truncation").isLessThan(2_000);
             }
-            assertThat(largest).isGreaterThan(64 * MIB);
-            assertThat(member.machine().storeBlockers()).isEmpty();
+            assertThat(wal).as("the log was truncated, and not replaced").exists();
+        } finally {
+            thread.shutdown();
         }
-    }
-
-    private static void overlap(LocalMember member, List<Readers.Reader> open) throws SQLException {
-        Readers.Reader next = member.machine().readers().begin();
-        open.forEach(Readers.Reader::close);
-        open.clear();
-        open.add(next);
     }
 
     @Test
@@ -101,7 +113,7 @@ class BlockedStoreTest {
                         .asString()
                         .contains("db-1-wal", "cannot shrink");
                 member.machine().compact();
-                assertThat(walBytes()).isLessThan(MIB);
+                assertThat(wal(directory).toFile().length()).isLessThan(MIB);
                 assertThat(member.machine().storeBlockers())
                         .as("the reader still keeps the old files")
                         .hasSize(1);
@@ -112,8 +124,7 @@ class BlockedStoreTest {
         }
     }
 
-    private long walBytes() throws IOException {
-        String file = Files.readString(directory.resolve("CURRENT")).strip();
-        return directory.resolve(file + "-wal").toFile().length();
+    private static Path wal(Path sql) throws IOException {
+        return sql.resolve(Files.readString(sql.resolve("CURRENT")).strip() + "-wal");
     }
 }

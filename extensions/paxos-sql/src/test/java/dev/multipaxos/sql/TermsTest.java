@@ -38,6 +38,7 @@ class TermsTest {
     void start() throws IOException {
         member = LocalMember.upgraded(directory.resolve("1"), log);
         member.migrate("1", "CREATE TABLE item(n); INSERT INTO item VALUES(10)");
+        leader = member;
     }
 
     @AfterEach
@@ -127,7 +128,6 @@ class TermsTest {
     /** The first member's term never ends: the other member is a deposed leader that the client reaches for a while. */
     @Test
     void a_write_that_was_replayed_elsewhere_is_not_lost_even_within_one_term() throws IOException {
-        leader = member;
         try (LocalMember deposed = LocalMember.upgraded(directory.resolve("2"), log);
                 Session session = new Sessions(new CurrentLeader()).open()) {
             session.setAutoCommit(false);

@@ -395,6 +395,14 @@ public final class SqlStateMachine
         return store().readers();
     }
 
+    /** Waits briefly if new readers are being {@linkplain Readers#admission held back}. */
+    public void awaitAdmission() {
+        SlotStore open = store;
+        if (open != null) {
+            open.readers().admission().join();
+        }
+    }
+
     @Override
     public CompletableFuture<Readers.Reader> beginRead(
             Consistency consistency,

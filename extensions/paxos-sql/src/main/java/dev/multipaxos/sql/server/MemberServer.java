@@ -116,6 +116,13 @@ public final class MemberServer implements Endpoint, AutoCloseable {
         }
     }
 
+    /** {@return a future that completes when a read may begin} */
+    private CompletableFuture<?> admission(ReadServer reads, Read read) {
+        return reads.opensFirstSnapshot(read)
+                ? database.readers().admission()
+                : CompletableFuture.completedFuture(true);
+    }
+
     /** Handles a call. Apply thread only. */
     public void serve(Call call, RequestService.Responder<Reply> responder) {
         calls.serve(call, responder);
@@ -239,7 +246,8 @@ public final class MemberServer implements Endpoint, AutoCloseable {
 
         @Override
         public CompletableFuture<Response> read(ReadServer reads, Read read, BooleanSupplier cancelled) {
-            return CompletableFuture.supplyAsync(() -> reads.read(read, cancelled), pool)
+            return admission(reads, read)
+                    .thenApplyAsync(admitted -> reads.read(read, cancelled), pool)
                     .exceptionally(failure -> {
                         if (failure.getCause()
                                 instanceof PaxosException) { // The caller tries again, perhaps elsewhere.
@@ -300,6 +308,7 @@ public final class MemberServer implements Endpoint, AutoCloseable {
         public Response read(Read read, RetryGuard guard) {
             AtomicBoolean cancelled = new AtomicBoolean();
             cancel = () -> cancelled.set(true);
+            admission(reads, read).join();
             Response response = reads.read(read, cancelled::get);
             RetryTimer.current().onProgress(0); // Even if the snapshot was lost, this thread was running the query.
             return response;

@@ -116,6 +116,11 @@ final class ReadServer implements AutoCloseable {
         return holdsSnapshots;
     }
 
+    /** {@return whether a read would open this caller's only snapshot} Any thread may call this. */
+    boolean opensFirstSnapshot(Read read) {
+        return read.hasStatement() && !holdsSnapshots;
+    }
+
     /**
      * Executes a read.
      *

@@ -26,8 +26,9 @@ import org.slf4j.LoggerFactory;
  * deleted values. On a disk that is nearly full, it is truncated every second.
  *
  * <p>A truncation needs a moment without readers, which overlapping readers never leave. Once a minute, and whenever
- * the WAL has grown by {@link #WAL_BYTES_MAX}, a truncation is therefore <i>overdue</i>: the apply thread waits for
- * the open readers, and begins no new ones meanwhile. If a reader outlasts that wait, the WAL is <i>pinned</i>.
+ * the WAL has grown by {@link #WAL_BYTES_MAX}, a truncation is therefore <i>overdue</i>: new readers are held back
+ * until the open ones have ended. The apply thread must not wait for that, because it passes on the requests that end
+ * remote readers. If a reader outlasts the wait, the WAL is <i>pinned</i>.
  *
  * <p>A failed fsync is final. The operating system may have dropped the pages, and the next fsync would still report
  * success.
@@ -47,8 +48,8 @@ public final class Checkpoints {
     private static final long STALE_NANOS = 60_000_000_000L; // how long old frames stay in a short WAL
     // A truncation waits this long for open readers, most of which are short.
     private static final int READERS_MILLIS = 20;
-    // An overdue one waits this long. A leader whose apply thread is stuck for a second transfers its leadership.
-    private static final int OVERDUE_READERS_MILLIS = 500;
+    // How long new readers are held back for an overdue truncation.
+    private static final Duration HOLD_BACK = Duration.ofMillis(500);
 
     /** Receives requests for the apply thread, which may be idle. The methods must not block. */
     public interface Listener {
@@ -122,9 +123,9 @@ public final class Checkpoints {
         return isLagging && (isPinned || hasLongReader());
     }
 
-    /** {@return whether a reader has already been open for longer than a truncation would wait} */
+    /** {@return whether a reader has already been open for longer than new ones would be held back} */
     private boolean hasLongReader() {
-        return readers.oldest(file).orElse(Duration.ZERO).toMillis() >= OVERDUE_READERS_MILLIS;
+        return readers.oldest(file).orElse(Duration.ZERO).compareTo(HOLD_BACK) >= 0;
     }
 
     /** {@return the size of the WAL if it is long, and readers keep it from being truncated; otherwise 0} */
@@ -175,7 +176,9 @@ public final class Checkpoints {
         committed = slot;
         durable = slot;
         isLong = false;
-        onTruncated(true);
+        isBlocked = false;
+        onAttempt(false);
+        readers.admit();
     }
 
     private void run() {
@@ -205,7 +208,8 @@ public final class Checkpoints {
         }
         try {
             long slot = committed;
-            if (slot != durable) {
+            boolean hasCommitted = slot != durable;
+            if (hasCommitted) {
                 WalFile.sync(file);
                 crashPoints.reached("the log is forced");
                 durable = slot;
@@ -215,10 +219,10 @@ public final class Checkpoints {
                 long left = pagesLeft(connection, "PASSIVE");
                 writtenPages.addAndGet(Math.max(0, backlog - left)); // The next checkpoint finds the others again.
                 isLagging = left >= PAGES_LEFT;
-                boolean isOverdue = isOverdue();
-                boolean canWait = left < PAGES_LEFT_MAX && !hasLongReader();
-                isPinned |= isOverdue && !canWait;
-                isLong = (isOverdue && canWait) || (!isLagging && (isStale || WalFile.bytes(file) > WAL_BYTES_MAX));
+                isLong = !isLagging && (isStale || WalFile.bytes(file) > WAL_BYTES_MAX);
+                if (isOverdue()) {
+                    onOverdue(left, hasCommitted);
+                }
             }
             warned = false;
             crashPoints.reached("a checkpoint is done");
@@ -240,11 +244,37 @@ public final class Checkpoints {
                 || (bytes > 0 && System.nanoTime() - truncatedNanos > STALE_NANOS);
     }
 
-    private void onTruncated(boolean succeeded) {
-        isPinned = !succeeded;
-        isBlocked = !succeeded;
+    /**
+     * Requests a truncation, and holds new readers back if the open ones have already been in the way. That helps only
+     * while commits continue. New readers of an idle database do not use the WAL, and a long transaction prevents the
+     * truncation by itself.
+     */
+    private void onOverdue(long pagesLeft, boolean hasCommitted) {
+        if (pagesLeft >= PAGES_LEFT_MAX || hasLongReader()) {
+            isPinned = true;
+        } else if (hasCommitted
+                && (isLagging || isBlocked)
+                && readers.oldest(file).isPresent()) {
+            readers.holdBack(
+                    HOLD_BACK,
+                    this::requestTruncation,
+                    () -> onAttempt(readers.oldest(file).isPresent()));
+            isLong = readers.oldest(file).isEmpty();
+        } else {
+            isLong = true;
+        }
+    }
+
+    private void requestTruncation() {
+        isLong = true;
+        listener.logIsLong();
+    }
+
+    /** Records the end of a truncation, or of an overdue attempt. */
+    private void onAttempt(boolean isStillPinned) {
+        isPinned = isStillPinned;
         truncatedNanos = System.nanoTime();
-        truncatedBytes = succeeded ? 0 : WalFile.bytes(file);
+        truncatedBytes = WalFile.bytes(file);
     }
 
     /** {@return how many pages of the WAL are not in the database file yet} */
@@ -281,16 +311,20 @@ public final class Checkpoints {
             deferrals = 0;
             isStale = false;
             writtenPages.addAndGet(backlog);
-            boolean waits = isOverdue() && !hasLongReader();
-            Connections.run(writer, "PRAGMA busy_timeout=" + (waits ? OVERDUE_READERS_MILLIS : READERS_MILLIS));
+            Connections.run(writer, "PRAGMA busy_timeout=" + READERS_MILLIS);
             try {
                 crashPoints.reached("the writer waits for readers");
                 long bytes = WalFile.bytes(file);
                 isBlocked = bytes > 2 * SLICE_BYTES
                         ? !shorten(writer, bytes - SLICE_BYTES)
                         : Connections.number(writer, "PRAGMA wal_checkpoint(TRUNCATE)") != 0;
-                if (waits || !isBlocked) {
-                    onTruncated(!isBlocked);
+                if (!isBlocked) {
+                    onAttempt(false);
+                    readers.admit();
+                } else if (isOverdue()
+                        && readers.oldest(file).isEmpty()
+                        && readers.admission().isDone()) {
+                    onAttempt(true); // The reader belongs to another process, or to a rebuild.
                 }
             } finally {
                 Connections.run(writer, "PRAGMA busy_timeout=" + Connections.BUSY_MILLIS);

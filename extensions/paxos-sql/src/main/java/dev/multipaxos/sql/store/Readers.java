@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -55,6 +56,9 @@ public final class Readers {
         @Override
         public void close() {
             giveBack(this);
+            if (!admission.isDone() && oldest(of).isEmpty()) {
+                onDrained.run();
+            }
         }
     }
 
@@ -112,6 +116,8 @@ public final class Readers {
     private Path file;
     private SchemaCache schemas = new SchemaCache(); // of the file
     private boolean closed;
+    private volatile CompletableFuture<Boolean> admission = CompletableFuture.completedFuture(true);
+    private volatile Runnable onDrained = () -> {};
 
     public Readers(Path file) {
         this.file = file;
@@ -123,6 +129,37 @@ public final class Readers {
         schemas = new SchemaCache();
         idle.forEach(Readers::end);
         idle.clear();
+    }
+
+    /**
+     * {@return a future that completes when a caller may request a reader} It is complete except during a {@link
+     * #holdBack}. A caller that already has a reader should not wait, because the others are waiting for it.
+     */
+    public CompletableFuture<?> admission() {
+        return admission;
+    }
+
+    /**
+     * Makes callers wait before they request a reader, until {@link #admit} or a timeout. Does nothing if they already
+     * wait. The two actions must not block.
+     *
+     * @param drained runs whenever the last open reader of a file ends meanwhile
+     */
+    synchronized void holdBack(Duration timeout, Runnable drained, Runnable timedOut) {
+        if (admission.isDone()) {
+            onDrained = drained;
+            admission =
+                    new CompletableFuture<Boolean>().completeOnTimeout(false, timeout.toNanos(), TimeUnit.NANOSECONDS);
+            CompletableFuture<?> unused = admission.thenAccept(isAdmitted -> {
+                if (!isAdmitted) {
+                    timedOut.run();
+                }
+            });
+        }
+    }
+
+    void admit() {
+        admission.complete(true);
     }
 
     /** {@return a reader of the committed state, for the library itself} The limit of memory does not refuse it. */
