@@ -113,8 +113,7 @@ record Cluster(
         String[] servers =
                 survey.responding().stream().map(ClusterSurvey.Entry::reachedAt).toArray(String[]::new);
         if (servers.length == 0) {
-            throw new CommandFailed(
-                    CommandFailed.UNAVAILABLE, survey.members().get(0).failure());
+            throw CommandFailed.withoutStatus(survey.members().get(0).failure());
         }
         String name = target.group();
         if (name == null) {

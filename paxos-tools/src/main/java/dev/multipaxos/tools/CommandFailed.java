@@ -2,6 +2,8 @@ package dev.multipaxos.tools;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.ranges.RangesException;
+import dev.multipaxos.wire.ErrorCode;
+import dev.multipaxos.wire.RefusalTexts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
@@ -52,6 +54,20 @@ final class CommandFailed extends RuntimeException {
             return new CommandFailed(code, String.valueOf(known.getMessage()));
         }
         return new CommandFailed(FAILED, "unexpected error: " + failure);
+    }
+
+    /** {@return the failure of a command that has got no status from a member} A denial is no outage. */
+    static CommandFailed withoutStatus(String message) {
+        return new CommandFailed(isDenial(message) ? FAILED : UNAVAILABLE, message);
+    }
+
+    /** {@return the predicate of a sentence that says why a member has given no status} */
+    static String whyNoStatus(String failure) {
+        return (isDenial(failure) ? "denies the request: " : "does not respond: ") + failure;
+    }
+
+    private static boolean isDenial(String text) {
+        return RefusalTexts.codeOfResponse(ErrorCode.NONE, text) == ErrorCode.DENIED;
     }
 
     /** {@return a readable message for an I/O failure} Some of Java's messages contain only the file name. */

@@ -165,7 +165,7 @@ record GroupTable(List<Row> rows, boolean isComplete) {
             hosts.catalog().members().stream()
                     .filter(host -> host.status() == null)
                     .forEach(host -> failures.append("\n  " + host.reachedAt() + ": " + host.failure()));
-            throw new CommandFailed(CommandFailed.UNAVAILABLE, "no host listed its groups:" + failures);
+            throw CommandFailed.withoutStatus("no host listed its groups:" + failures);
         }
         List<Integer> full = hosts.statuses().values().stream()
                 .filter(status -> responding.contains(status.host())

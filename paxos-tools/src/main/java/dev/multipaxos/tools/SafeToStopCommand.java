@@ -82,7 +82,7 @@ final class SafeToStopCommand implements Callable<Integer> {
         Map<Integer, String> unavailable = new TreeMap<>(now.unavailable());
         for (ClusterSurvey.Entry member : survey.members()) {
             if (member.status() == null) {
-                unavailable.put(member.id(), "it does not respond: " + member.failure());
+                unavailable.put(member.id(), "it " + CommandFailed.whyNoStatus(member.failure()));
             }
         }
         Map<Integer, String> unsafe = unsafe(survey, rule, stopped);

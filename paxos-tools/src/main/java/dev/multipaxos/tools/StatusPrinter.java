@@ -75,7 +75,7 @@ final class StatusPrinter {
                     .reduce("", (first, next) -> first.isEmpty() ? next : first);
             if (status == null) {
                 table.add(target.id(id), member.reachedAt(), state, zone);
-                notes.add(target.name(id) + ": does not respond: " + member.failure());
+                notes.add(target.name(id) + ": " + CommandFailed.whyNoStatus(member.failure()));
             } else {
                 addRow(member.reachedAt(), state, zone, role(status), status, hosts.get(id));
                 addNotes(target.name(id), status, hosts.get(id), Surveys.unreached(membership, status));

@@ -96,9 +96,8 @@ final class Surveys {
     /** {@return the address at which a member responded} Throws {@link CommandFailed} if it did not respond. */
     static String reached(Entry member) {
         if (member.status() == null) {
-            throw new CommandFailed(
-                    CommandFailed.UNAVAILABLE,
-                    "member " + member.id() + " at " + member.reachedAt() + " does not respond: " + member.failure());
+            throw CommandFailed.withoutStatus("member " + member.id() + " at " + member.reachedAt() + " "
+                    + CommandFailed.whyNoStatus(member.failure()));
         }
         return member.reachedAt();
     }
