@@ -80,7 +80,7 @@ final class ClassFields {
         }
     }
 
-    private static boolean isFromJdk(Class<?> type) {
+    static boolean isFromJdk(Class<?> type) {
         ClassLoader loader = type.getClassLoader();
         return loader == null || loader.equals(ClassLoader.getPlatformClassLoader());
     }

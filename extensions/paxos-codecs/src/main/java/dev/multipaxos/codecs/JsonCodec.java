@@ -53,10 +53,11 @@ final class JsonCodec<T> implements Codec<T> {
 
     @Override
     public Bytes encodeExactly(T value) {
-        Bytes json = withoutUnusedFields(value);
-        if (json != null && problem(value, json) == null) {
-            return json;
+        Bytes reduced = withoutUnusedFields(value);
+        if (reduced != null && problem(value, reduced) == null) {
+            return reduced;
         }
+        Bytes json;
         // A custom deserializer or a required property may need the omitted fields.
         try {
             json = encode(value);
@@ -65,6 +66,10 @@ final class JsonCodec<T> implements Codec<T> {
             throw keys == null ? e : new PaxosException.NotExecuted(keys);
         }
         String problem = problem(value, json);
+        if (problem == null && reduced != null && json.length() < reduced.length()) {
+            problem = value.getClass().getSimpleName()
+                    + " has a part that can be read only once, such as an Iterator. Put its elements into a list";
+        }
         if (problem != null) {
             throw new PaxosException.NotExecuted(problem);
         }

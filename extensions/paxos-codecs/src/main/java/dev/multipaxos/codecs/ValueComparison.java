@@ -29,6 +29,7 @@ import java.util.concurrent.PriorityBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -114,17 +115,34 @@ final class ValueComparison {
 
     /** Converts a plain value back to the class of the proposed value, and compares the result. */
     private @Nullable Difference compareConverted(Object proposed, @Nullable Object plain) throws IOException {
+        if (plain instanceof Map<?, ?> && isOneOfSeveralKinds(proposed.getClass())) {
+            return Difference.of(proposed, plain); // The map does not say which kind it was.
+        }
         Difference difference;
         try {
             Object copy = mapper.readValue(mapper.writeValueAsBytes(plain), proposed.getClass());
             difference = copy == null ? Difference.of(proposed, plain) : compare(proposed, copy);
         } catch (JsonProcessingException unreadable) {
-            // The application need not be able to read this class, so only what Jackson writes can be compared.
+            // The application need not be able to read this class, so only what Jackson writes can be compared. Of a
+            // class of the JDK, such as BitSet, Jackson writes whichever getters there happen to be.
+            if (plain instanceof Map<?, ?>
+                    && ClassFields.isFromJdk(proposed.getClass())
+                    && !(proposed instanceof Map.Entry<?, ?>)) {
+                return Difference.of(proposed, plain);
+            }
             Object written = ALL_DIGITS.readValue(mapper.writeValueAsBytes(proposed));
             difference =
                     proposed.getClass().isInstance(written) ? Difference.of(proposed, plain) : compare(written, plain);
         }
         return difference != null && difference.path().isEmpty() ? Difference.of(proposed, plain) : difference;
+    }
+
+    /** {@return whether a class belongs to a sealed type of the application that has other subtypes too} */
+    private static boolean isOneOfSeveralKinds(Class<?> type) {
+        return Stream.concat(Stream.ofNullable(type.getSuperclass()), Arrays.stream(type.getInterfaces()))
+                .filter(parent -> !ClassFields.isFromJdk(parent))
+                .anyMatch(parent -> (parent.isSealed() && parent.getPermittedSubclasses().length > 1)
+                        || isOneOfSeveralKinds(parent));
     }
 
     private static boolean areEqual(Object proposed, Object decoded) {

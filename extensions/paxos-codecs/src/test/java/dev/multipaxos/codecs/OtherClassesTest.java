@@ -17,6 +17,7 @@ import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -64,6 +65,12 @@ class OtherClassesTest {
 
     record Book(Booking booking) {}
 
+    sealed interface Movement {}
+
+    record Deposit(long cents) implements Movement {}
+
+    record Withdrawal(long cents) implements Movement {}
+
     static final class Note {
         Optional<String> text;
 
@@ -96,6 +103,7 @@ class OtherClassesTest {
                 Set.of(new BigDecimal("1E+3"), new BigDecimal("12")),
                 Set.of(object().put("z", 1).put("a", 2L), object().put("z", 2).put("a", 1L)),
                 Map.of(2L, 1L, 10L, 2L),
+                Map.entry("a", 42L),
                 Map.of(LocalDateTime.of(2020, 1, 1, 10, 0), true),
                 new Line(1, new BigDecimal("0.00001"), 42L),
                 new Price(new BigDecimal("19.99"), "EUR"),
@@ -117,6 +125,8 @@ class OtherClassesTest {
                 new Line(1, BigDecimal.ONE, nanos),
                 new Price(MANY_DIGITS, "EUR"),
                 new Book(new Refund()),
+                List.of(new Deposit(5), new Withdrawal(5)),
+                BitSet.valueOf(new long[] {5}),
                 object().put("balance", MANY_DIGITS),
                 new TreeSet<String>(Comparator.reverseOrder()));
     }
@@ -147,6 +157,11 @@ class OtherClassesTest {
     void aValueThatLosesContentIsRefused(Object value) {
         assertRefused(UPDATES, new Update(Map.of("a", value)), "Update.fields[a]");
         assertRefused(DOCUMENTS, new Document(object().putPOJO("a", value)), "Document.tree[a]");
+    }
+
+    @Test
+    void anIteratorIsRefusedAndNotProposedEmpty() {
+        assertRefused(UPDATES, new Update(Map.of("ids", List.of(1, 2).iterator())), "can be read only once");
     }
 
     @Test
