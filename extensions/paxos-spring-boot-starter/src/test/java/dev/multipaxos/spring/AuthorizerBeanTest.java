@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Codec;
 import dev.multipaxos.GroupType;
+import dev.multipaxos.PaxosNode;
 import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.operator.Operator;
@@ -16,7 +17,10 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.support.GenericApplicationContext;
 
 class AuthorizerBeanTest {
     private static final Authorizer READERS = (client, action) -> action == Authorizer.Action.READ;
@@ -62,6 +66,26 @@ class AuthorizerBeanTest {
     @Tag("slow")
     void aDatabaseUsesTheBean() {
         assertRefuses(application(), "may not operate");
+    }
+
+    /** Depends on the member that it guards. */
+    record NodeAware(PaxosNode<?, ?> node) implements Authorizer {
+        @Override
+        public boolean permits(String client, Action action) {
+            return node.status().health().isLive() && action == Action.READ;
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theBeanMayInjectTheMemberWhicheverIsCreatedFirst(boolean isMemberFirst) {
+        assertRefuses(
+                oneMember()
+                        .withPropertyValues("multipaxos.members=1=" + address, "multipaxos.directory=" + directory)
+                        .withBean(Counter.class)
+                        .withInitializer(context -> ((GenericApplicationContext) context)
+                                .registerBean(NodeAware.class, bean -> bean.setLazyInit(isMemberFirst))),
+                "denied by the authorizer");
     }
 
     @Test
