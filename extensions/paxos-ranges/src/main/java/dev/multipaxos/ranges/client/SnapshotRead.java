@@ -11,6 +11,7 @@ import dev.multipaxos.ranges.proto.RangesProto.Read;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
+import dev.multipaxos.ranges.wire.Messages;
 import dev.multipaxos.ranges.wire.Span;
 import dev.multipaxos.util.Completions;
 import java.util.List;
@@ -134,9 +135,12 @@ public final class SnapshotRead implements Source {
                                 : failedFuture(failure));
     }
 
-    /** A server of an earlier version rejects the request of {@link #awaitAdvance} as invalid. */
+    /** A server of an earlier version cannot decode the request of {@link #awaitAdvance}. */
     private static Throwable explain(PaxosException.NotExecuted refusal, Throwable failure) {
-        return Completions.unwrap(failure) instanceof PaxosException.NotExecuted
+        Throwable cause = Completions.unwrap(failure);
+        boolean isUnknown = cause instanceof PaxosException.QueryFailed
+                && String.valueOf(cause.getMessage()).contains(Messages.LATER_VERSION);
+        return isUnknown
                 ? new PaxosException.NotExecuted(refusal.getMessage()
                         + ". For views without the permission to propose, upgrade the range servers")
                 : failure;

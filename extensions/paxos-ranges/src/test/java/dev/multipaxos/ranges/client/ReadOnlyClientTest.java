@@ -141,10 +141,10 @@ class ReadOnlyClientTest {
         RangeClient viewer = ranges.client(new ReadOnly() {
             @Override
             public CompletableFuture<Response> read(int group, Reach reach, Request query) {
-                return super.read(
-                        group,
-                        reach,
-                        query.hasAdvance() ? query.toBuilder().clearKind().build() : query);
+                String unknown = "not a valid paxos-ranges request, or one from a later version";
+                return query.hasAdvance()
+                        ? CompletableFuture.failedFuture(new PaxosException.QueryFailed(unknown))
+                        : super.read(group, reach, query);
             }
         });
 
