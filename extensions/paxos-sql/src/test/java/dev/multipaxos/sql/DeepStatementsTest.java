@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.sql.JdbcCluster.Route;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -102,6 +103,7 @@ class DeepStatementsTest {
     static Stream<Named<String>> largeButPossible() {
         return Stream.of(
                 Named.of("a deep chain", chain(85, "SELECT " + PLUS_20 + " AS x FROM @") + " WHERE x = 1701"),
+                Named.of("nested subqueries", "SELECT * FROM (".repeat(400) + "SELECT x FROM t" + ")".repeat(400)),
                 Named.of("one long sum", "SELECT x" + " + 1".repeat(990) + " FROM t"),
                 Named.of("chained filters", chain(100, "SELECT x FROM @ WHERE x" + " AND x > 0".repeat(20))),
                 Named.of(
@@ -130,7 +132,7 @@ class DeepStatementsTest {
     }
 
     @Test
-    void views_and_generated_columns_count_too() throws SQLException {
+    void views_and_generated_columns_count_too(@TempDir Path directory) throws IOException, SQLException {
         try (Connection connection = cluster.connect(Route.LEADER)) {
             update(connection, "CREATE VIEW v0 AS SELECT x FROM t");
             assertThat(query(connection, "SELECT x FROM v0")).isEqualTo("1");
@@ -144,7 +146,15 @@ class DeepStatementsTest {
             assertThat(query(connection, "SELECT x FROM v80")).isEqualTo("1601");
             assertState("54000", () -> query(connection, "SELECT x FROM v100"));
             assertState("54000", () -> update(connection, "INSERT INTO copy SELECT x FROM main.V100"));
-            update(connection, "DROP VIEW v100");
+            assertState("54000", () -> query(connection, "PRAGMA table_list"));
+            cluster.leader().exportDatabase(directory.resolve("export.db"));
+            try (JdbcCluster other = new JdbcCluster(directory, 1)) {
+                assertThat(other.leader().importDatabase(directory.resolve("export.db")))
+                        .isTrue();
+            }
+            cluster.leader().migrate("fewer views", joined(20, "; ", i -> "DROP VIEW v" + (101 - i)));
+            assertThat(query(connection, "SELECT count(*) FROM pragma_table_list WHERE type = 'view'"))
+                    .isEqualTo("81");
             String columns = joined(100, ", ", i -> "g" + i + " INT AS (g" + (i - 1) + " + 1".repeat(20) + ")");
             assertState("54000", () -> update(connection, "CREATE TABLE generated(g0, " + columns + ")"));
         }

@@ -121,6 +121,14 @@ class PragmasTest {
     }
 
     @Test
+    void an_ignored_pragma_responds_with_the_value_in_effect_if_sqlite_would() throws SQLException {
+        try (Connection connection = cluster.connect(Route.LEADER, "lockTimeout=7s")) {
+            assertThat(query(connection, "PRAGMA busy_timeout = OFF")).isEqualTo("7000");
+            assertThat(query(connection, "PRAGMA locking_mode = EXCLUSIVE")).isEqualTo("normal");
+        }
+    }
+
+    @Test
     void a_client_logs_each_ignored_pragma_once() {
         try (SqlClient client = SqlClient.connect(cluster.addresses());
                 Warnings log = new Warnings()) {

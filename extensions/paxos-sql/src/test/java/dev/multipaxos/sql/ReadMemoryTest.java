@@ -10,6 +10,7 @@ import dev.multipaxos.NodeHealth;
 import dev.multipaxos.sql.JdbcCluster.Route;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLTransientException;
@@ -70,7 +71,7 @@ class ReadMemoryTest {
         });
         assertThat((Throwable) refusal)
                 .isInstanceOf(SQLTransientException.class)
-                .hasMessageContaining("512 MiB");
+                .hasMessageContaining("768 MiB");
         assertThat(open).hasSizeGreaterThan(256);
         assertThat(health().has(NodeHealth.Reason.STORE_BLOCKED)).isTrue();
         for (ResultSet rows : open) {
@@ -78,6 +79,36 @@ class ReadMemoryTest {
         }
         assertThat(query(readers.get(0), "SELECT count(*) FROM t")).isEqualTo("3");
         assertThat(health().has(NodeHealth.Reason.STORE_BLOCKED)).isFalse();
+    }
+
+    @Test
+    void a_lone_reader_has_the_largest_cache_again_after_a_burst() throws SQLException {
+        for (int i = 0; i < 32; i++) {
+            query(readOnly(Route.LEADER), "SELECT n FROM t");
+        }
+        closeConnections();
+        assertThat(query(readOnly(Route.LEADER), "PRAGMA cache_size")).isEqualTo("-32768");
+    }
+
+    /** A merge keeps a row of each run in memory, and with a small cache each of these rows is a run. */
+    @Test
+    @Tag("slow")
+    void a_sort_of_large_rows_reserves_the_buffers_of_its_merge() throws SQLException {
+        for (int i = 0; i < 40; i++) {
+            query(readOnly(Route.LEADER), "SELECT n FROM t");
+        }
+        Connection reader = readOnly(Route.LEADER);
+        List<ResultSet> open = new ArrayList<>();
+        assertState("53000", () -> {
+            while (open.size() < 14) { // Each holds at least 27 MB, and half of the limit is taken.
+                PreparedStatement query = reader.prepareStatement(
+                        "SELECT zeroblob(? + a.n) || '' FROM t a, t b, t c ORDER BY random() /* all");
+                query.setInt(1, 1_000_000);
+                query.setFetchSize(1);
+                open.add(query.executeQuery());
+            }
+        });
+        assertThat(open).hasSizeGreaterThan(3);
     }
 
     @Test
@@ -92,7 +123,7 @@ class ReadMemoryTest {
             }
         });
         assertThat(cacheKib).hasSizeGreaterThan(800).startsWith(32L << 10);
-        assertThat(cacheKib.stream().mapToLong(kib -> kib).sum()).isLessThan(384 << 10);
+        assertThat(cacheKib.stream().mapToLong(kib -> kib).sum()).isLessThan(576 << 10);
         try (Connection writer = cluster.connect(Route.REMOTE)) {
             assertState("53000", () -> query(writer, "SELECT n FROM t"));
             assertThat(update(writer, "INSERT INTO t VALUES(4)")).isOne();

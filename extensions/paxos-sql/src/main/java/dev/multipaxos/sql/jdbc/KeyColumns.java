@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyColumns {
     private static final long CACHED_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final String COLUMNS = "SELECT c.name, c.pk, t.type = 'view' FROM pragma_table_list(?) AS t,"
-            + " pragma_table_xinfo(t.name) AS c ORDER BY c.cid";
+    private static final String COLUMNS = "SELECT c.name, c.pk, EXISTS(SELECT 1 FROM sqlite_master AS t"
+            + " WHERE t.type = 'view' AND t.name = ?1 COLLATE NOCASE) FROM pragma_table_xinfo(?1) AS c ORDER BY c.cid";
 
     /**
      * The quoted column names of a table. {@code key} lists the columns of the table's key for a RETURNING clause, and

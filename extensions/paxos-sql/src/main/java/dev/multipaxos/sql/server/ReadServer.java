@@ -79,7 +79,7 @@ final class ReadServer implements AutoCloseable {
             this.settings = read.getSettings();
             this.needsLargeStack =
                     LargeStack.isNeeded(statement, connection.nesting().check(sql, NestingDepth.LEVELS_MAX));
-            this.query = onItsStack(() -> new Prepared(connection, sql));
+            this.query = onItsStack(() -> connection.prepareChecked(sql));
         }
 
         <T> T onItsStack(LargeStack.Work<T> work) throws SQLException {
@@ -240,18 +240,21 @@ final class ReadServer implements AutoCloseable {
         Result.Builder page = isFirst ? cursor.query.check(statement).toBuilder() : Result.newBuilder();
         boolean more = !isFirst || (!statement.getDescribeOnly() && cursor.query.start(statement.getArgumentsList()));
         int rowsMax = read.getFetchSize() > 0 ? read.getFetchSize() : Integer.MAX_VALUE;
-        long bytes = 0;
-        for (; more && bytes < PAGE_BYTES && page.getRowsCount() < rowsMax; more = cursor.query.next()) {
+        long largestRowBytes = 0;
+        for (long bytes = 0; more && bytes < PAGE_BYTES && page.getRowsCount() < rowsMax; more = cursor.query.next()) {
             if (!statement.getDiscardRows()) {
                 Row row = cursor.query.row(heap);
                 bytes += row.getSerializedSize() + 8L * row.getCellsCount();
+                largestRowBytes = Math.max(largestRowBytes, row.getSerializedSize());
                 page.addRows(row);
             }
         }
         cursor.position += page.getRowsCount();
         if (more && isFirst) {
-            cursor.reservedBytes =
-                    cursor.snapshot.reader.connection().reserveFor(cursor.sql, statement.getArgumentsCount(), bytes);
+            cursor.reservedBytes = cursor.snapshot
+                    .reader
+                    .connection()
+                    .reserveFor(cursor.sql, statement.getArgumentsList(), largestRowBytes);
         }
         return Response.newBuilder().addResults(page).setMore(more).build();
     }

@@ -55,8 +55,11 @@ final class CallerPragmas {
         boolean sets = !statement.value().isEmpty();
         if (!statement.warning().isEmpty()) {
             logIgnored.accept(statement.name(), statement.warning());
-            return statement.text().equals(Pragmas.NO_OP) ? Result.getDefaultInstance() : null;
-        } else if (statement.name().equals(Pragmas.QUERY_ONLY)) {
+            if (statement.text().equals(Pragmas.NO_OP)) {
+                return Result.getDefaultInstance();
+            }
+        }
+        if (statement.name().equals(Pragmas.QUERY_ONLY)) {
             queryOnly = sets ? statement.value().equals("1") : queryOnly;
             return sets ? Result.getDefaultInstance() : result(Pragmas.QUERY_ONLY, queryOnly ? 1L : 0L);
         } else if (statement.name().equals(Pragmas.BUSY_TIMEOUT)) {

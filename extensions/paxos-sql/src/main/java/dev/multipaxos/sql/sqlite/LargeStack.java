@@ -10,10 +10,10 @@ import org.sqlite.SQLiteConnection;
 import org.sqlite.SQLiteLimits;
 
 /**
- * A thread that runs one statement which may need more native stack than its caller's thread has. An overflow in SQLite
+ * Runs a statement on a thread of its own if it may need more stack than its caller's thread has. An overflow in SQLite
  * kills the process. The caller waits meanwhile, so the work may use the state that the caller owns.
  */
-public final class LargeStack extends Thread {
+public final class LargeStack {
     private static final long STACK_BYTES = 32 << 20;
 
     /** The nesting depth that fits on any thread, beside the frames of an application. */
@@ -29,10 +29,7 @@ public final class LargeStack extends Thread {
         T run() throws SQLException;
     }
 
-    private LargeStack(Runnable task) {
-        super(null, task, "paxos-sql-large-stack", STACK_BYTES);
-        setDaemon(true);
-    }
+    private LargeStack() {}
 
     /**
      * Makes LIKE and GLOB refuse the patterns that need a large stack. The connection that applies the log must not
@@ -55,16 +52,13 @@ public final class LargeStack extends Thread {
         return sql.contains("like") || sql.contains("glob");
     }
 
-    public static boolean isCurrent() {
-        return currentThread() instanceof LargeStack;
-    }
-
     /** Runs work on a large stack, with SQLite's own limit for patterns, and returns or throws its outcome. */
     public static <T> T run(SQLiteConnection connection, Work<T> work) throws SQLException {
         FutureTask<T> task = new FutureTask<>(work::run);
         setPatternLimit(connection, PATTERN_BYTES_MAX);
         try {
-            Thread thread = new LargeStack(task);
+            Thread thread = new Thread(null, task, "paxos-sql-large-stack", STACK_BYTES);
+            thread.setDaemon(true);
             thread.start();
             Threads.join(thread);
             return task.get();

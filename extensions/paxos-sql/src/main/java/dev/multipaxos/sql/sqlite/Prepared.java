@@ -34,8 +34,13 @@ public final class Prepared implements AutoCloseable {
     private @Nullable Result describedHead;
 
     public Prepared(Connection connection, String sql) throws SQLException {
+        this(connection.prepareStatement(sql), sql);
+    }
+
+    /** Takes over a statement that the driver has prepared from a text. */
+    public Prepared(PreparedStatement statement, String sql) throws SQLException {
         this.sql = sql;
-        this.statement = connection.prepareStatement(sql);
+        this.statement = statement;
         this.core = (CoreStatement) statement;
         this.database = core.getDatabase();
         this.parameters = statement.getParameterMetaData().getParameterCount();

@@ -7,11 +7,11 @@ import dev.multipaxos.sql.sqlite.SqlFailure;
  * Bounds the native memory of a member's readers and open result sets. The driver's build of SQLite keeps no memory
  * statistics, so each of them reserves what it can use at most. Thread-safe.
  *
- * <p>A page cache takes at most a seventh of what remains of the first half of the limit. The first few readers thus get large
- * caches, and the second half is left for hundreds of readers with the smallest cache.
+ * <p>A page cache takes at most a quarter of what remains of the first half of the limit. The eight connections that
+ * {@link Readers} keeps thus get the largest cache, and the second half is left for readers with the smallest one.
  */
 final class ReadMemory {
-    private static final long LIMIT_BYTES = 512 << 20;
+    static final long LIMIT_BYTES = 768 << 20;
     private static final long CONNECTION_BYTES = 192 << 10; // without its page cache
     private static final long CACHE_BYTES_MIN = 128 << 10;
     private static final long CACHE_BYTES_MAX = 32 << 20;
@@ -27,7 +27,7 @@ final class ReadMemory {
         /** Chooses and reserves the size of the page cache for the next query, and returns it. */
         long resizeCache() {
             synchronized (ReadMemory.this) {
-                long share = Math.max(CACHE_BYTES_MIN, (LIMIT_BYTES / 2 + cacheBytes - reservedBytes) / 7);
+                long share = Math.max(CACHE_BYTES_MIN, (LIMIT_BYTES / 2 + cacheBytes - reservedBytes) / 4);
                 long size = Math.min(CACHE_BYTES_MAX, Long.highestOneBit(share));
                 add(size - cacheBytes);
                 cacheBytes = size;

@@ -1,7 +1,7 @@
 package dev.multipaxos.sql.store;
 
+import dev.multipaxos.sql.proto.SqlProto.Cell;
 import dev.multipaxos.sql.proto.SqlProto.Settings;
-import dev.multipaxos.sql.sqlite.Cells;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.sqlite.HeapBudget;
 import dev.multipaxos.sql.sqlite.LargeStack;
@@ -16,10 +16,10 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -47,19 +47,14 @@ import org.sqlite.jdbc4.JDBC4Statement;
 public final class ReadingConnection extends JDBC4Connection {
     private static final int INSTRUCTIONS = 10_000; // SQLite VM instructions between two checks of `ended`
     private static final int PRUNE_AT_MIN = 256;
-    private static final long STATEMENT_BYTES = 16 << 10;
-    private static final long INSTRUCTION_BYTES = 128;
-    private static final long SORTER_BYTES_MIN = 1 << 20; // A sorter holds as much as the page cache, or this.
-    private static final long TEMPORARY_TABLE_BYTES = 2 << 20; // SQLite's default page cache
     private static final Pattern QUERY =
             Pattern.compile("(?is)(?:\\s++|--[^\\n]*+|/\\*.*?\\*/)*+(?:SELECT|WITH|VALUES)\\b");
-    private static final Pattern EXPLAINED_QUERY = Pattern.compile("EXPLAIN " + QUERY.pattern());
     private static final StackWalker STACK = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
 
     private final @Nullable List<Statement> lent = new ArrayList<>(); // guarded by itself; null during super(...)
     private int pruneAt = PRUNE_AT_MIN;
-    private final PreparedStatement slot;
-    private final PreparedStatement schemaVersion;
+    private final Prepared slot;
+    private final Prepared schemaVersion;
     private final SchemaCache schemas;
     private final ReadMemory.Account memory;
     private volatile @Nullable NestingDepth nesting; // of the snapshot; null until it is needed
@@ -79,8 +74,8 @@ public final class ReadingConnection extends JDBC4Connection {
         this.memory = memory;
         Connections.useFullFsync(this); // The pragmas report what holds for the database.
         setAutoCommit(false);
-        slot = own("SELECT slot FROM paxos_state");
-        schemaVersion = own("PRAGMA schema_version");
+        slot = ownQuery("SELECT slot FROM paxos_state");
+        schemaVersion = ownQuery("PRAGMA schema_version");
         SaferFunctions.install(this);
         LargeStack.limitPatterns(this);
         SqlFunctions.addNewId(this);
@@ -114,12 +109,20 @@ public final class ReadingConnection extends JDBC4Connection {
                 sql, ResultSet.TYPE_FORWARD_ONLY, ResultSet.CONCUR_READ_ONLY, ResultSet.CLOSE_CURSORS_AT_COMMIT);
     }
 
+    /** {@return a query that is not checked, and that the caller closes} */
+    Prepared ownQuery(String sql) throws SQLException {
+        return new Prepared(own(sql), sql);
+    }
+
+    /** Prepares a query whose nesting depth the caller has checked. */
+    public Prepared prepareChecked(String sql) throws SQLException {
+        return new Prepared(noted(own(inspected(sql))), sql);
+    }
+
     /** Begins a snapshot of the current state. */
     public void begin() throws SQLException {
         use();
-        try (ResultSet rows = slot.executeQuery()) {
-            rows.next(); // The first read fixes the snapshot.
-        }
+        slot.first(List.of()); // The first read fixes the snapshot.
         nesting = null;
         hasSnapshot = true;
         resizeCache();
@@ -139,25 +142,14 @@ public final class ReadingConnection extends JDBC4Connection {
     /**
      * Reserves the native memory of a query that stays open, until {@link #release}.
      *
-     * @param rowBytes the size of the rows that the query has returned, which stands for that of its current row
+     * @param rowBytes the size of the largest row that the query has returned
      * @return the reserved bytes
      * @throws dev.multipaxos.sql.sqlite.SqlFailure if the member's limit would be exceeded
      */
-    public long reserveFor(String query, int parameters, long rowBytes) throws SQLException {
-        long bytes = STATEMENT_BYTES + rowBytes;
-        if (QUERY.matcher(query).lookingAt()) {
-            try (Prepared program = new Prepared(this, "EXPLAIN " + query)) {
-                for (boolean more = program.start(Collections.nCopies(parameters, Cells.NULL));
-                        more;
-                        more = program.next()) {
-                    bytes += switch (program.row().getCells(1).getText()) {
-                        case "SorterOpen" -> Math.max(SORTER_BYTES_MIN, cacheBytes);
-                        case "OpenEphemeral", "OpenAutoindex" -> TEMPORARY_TABLE_BYTES;
-                        default -> INSTRUCTION_BYTES;
-                    };
-                }
-            }
-        }
+    public long reserveFor(String query, List<Cell> arguments, long rowBytes) throws SQLException {
+        long bytes = QUERY.matcher(query).lookingAt()
+                ? QueryMemory.of(this, query, arguments, rowBytes, cacheBytes)
+                : QueryMemory.ofPragma(rowBytes);
         memory.reserve(bytes);
         return bytes;
     }
@@ -170,7 +162,11 @@ public final class ReadingConnection extends JDBC4Connection {
     public NestingDepth nesting() throws SQLException {
         NestingDepth known = nesting;
         if (known == null) {
-            known = schemas.of(Connections.number(schemaVersion), () -> own(SchemaCache.DEFINITIONS));
+            known = schemas.of(
+                    Objects.requireNonNull(schemaVersion.first(List.of()))
+                            .getCells(0)
+                            .getInteger(),
+                    () -> own(SchemaCache.DEFINITIONS));
             nesting = known;
         }
         return known;
@@ -303,16 +299,16 @@ public final class ReadingConnection extends JDBC4Connection {
      * Marks this connection as not reusable unless the SQL is a query, and returns the SQL. The check precedes
      * preparation, because a pragma takes effect when it is prepared, even if it never runs.
      */
-    private String inspected(String sql) throws SQLException {
-        if (!QUERY.matcher(sql).lookingAt() && !EXPLAINED_QUERY.matcher(sql).lookingAt()) {
+    private String inspected(String sql) {
+        if (!QUERY.matcher(sql).lookingAt()) {
             altered = true;
         }
-        return checked(sql);
+        return sql;
     }
 
-    /** Refuses a statement that could overflow the stack of the current thread. */
+    /** Refuses a statement that could overflow the stack of an application's thread. */
     private String checked(String sql) throws SQLException {
-        if (hasSnapshot && !LargeStack.isCurrent()) {
+        if (hasSnapshot) {
             try {
                 nesting().check(sql, NestingDepth.ORDINARY_LEVELS_MAX);
             } catch (SqlFailure e) {
@@ -332,7 +328,7 @@ public final class ReadingConnection extends JDBC4Connection {
     @Override
     public PreparedStatement prepareStatement(String sql, int type, int concurrency, int holdability)
             throws SQLException {
-        return noted(super.prepareStatement(inspected(sql), type, concurrency, holdability));
+        return noted(super.prepareStatement(inspected(checked(sql)), type, concurrency, holdability));
     }
 
     /**
@@ -346,12 +342,12 @@ public final class ReadingConnection extends JDBC4Connection {
 
         @Override
         public boolean execute(String text) throws SQLException {
-            return super.execute(inspected(text));
+            return super.execute(inspected(checked(text)));
         }
 
         @Override
         public ResultSet executeQuery(String text) throws SQLException {
-            return super.executeQuery(inspected(text));
+            return super.executeQuery(inspected(checked(text)));
         }
 
         @Override

@@ -149,6 +149,12 @@ public final class NestingDepth {
             outline.names.stream().map(named::get).filter(Objects::nonNull).forEach(uses::add);
             if (usesSchema) {
                 outline.names.stream().filter(definitions::containsKey).forEach(name -> uses.add(read(name)));
+                if (outline.names.contains("table_list") || outline.names.contains("pragma_table_list")) {
+                    // This pragma compiles every view, to count its columns.
+                    definitions.keySet().stream()
+                            .filter(name -> !statements(name, "view").isEmpty())
+                            .forEach(name -> uses.add(read(name)));
+                }
                 outline.written.stream().filter(definitions::containsKey).forEach(name -> uses.add(write(name)));
             }
             return uses;

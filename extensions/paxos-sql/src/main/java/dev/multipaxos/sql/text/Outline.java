@@ -35,7 +35,7 @@ final class Outline {
     private static final int AND = 1;
     private static final int UNARY = OPERATORS.size() - 1;
     private static final Set<String> COSTLY = Set.of("in", "like", "glob", "match", "regexp", "between");
-    private static final Set<String> SEPARATORS = Set.of(",", ";", "when", "then", "else", "with", "recursive");
+    private static final Set<String> SEPARATORS = Set.of(";", "join", "when", "then", "else", "with", "recursive");
     private static final Set<String> BEFORE_CONDITION = Set.of("where", "having", "on");
     private static final Set<String> BEFORE_VALUES = Set.of("select", "values", "set", "by", "returning");
     private static final Set<String> WRITING = Set.of("insert", "replace", "update", "delete", "drop");
@@ -148,13 +148,14 @@ final class Outline {
             for (int i = 0; i < tokens.size() && enclosing.size() < GROUPS_MAX; i++) {
                 Token token = tokens.get(i);
                 String word = token.kind() == SqlText.Kind.WORD ? SqlText.folded(token.text()) : "";
-                if (token.kind() == SqlText.Kind.OTHER) {
+                if (token.kind() == SqlText.Kind.OTHER
+                        && !Character.isDigit(token.text().charAt(0))) {
                     word = sign(token);
                     i += PRECEDENCE.containsKey(word) ? word.length() - 1 : 0;
                 }
-                boolean isName = !structure(word) && token.isName();
+                boolean isName = (word.isEmpty() || !structure(word)) && token.isName();
                 if (token.isName()) {
-                    name(SqlText.folded(token.text()), isName);
+                    name(word.isEmpty() ? SqlText.folded(token.text()) : word, isName);
                 }
                 expectsWritten = WRITING.contains(word) || (expectsWritten && BEFORE_WRITTEN.contains(word));
                 previous = word;
@@ -171,6 +172,9 @@ final class Outline {
         /** {@return the longest operator that begins at a token, or else the token} */
         private String sign(Token token) {
             String text = statement.text();
+            if ("=!<>|-".indexOf(token.text().charAt(0)) < 0) {
+                return token.text();
+            }
             for (int end = Math.min(text.length(), token.offset() + 3); end > token.offset() + 1; end--) {
                 String sign = text.substring(token.offset(), end);
                 if (PRECEDENCE.containsKey(sign)) {
@@ -183,7 +187,9 @@ final class Outline {
         /** Handles a keyword or sign, and returns false if it says nothing about the structure. */
         private boolean structure(String word) {
             Integer precedence = PRECEDENCE.get(word);
-            if (precedence != null) {
+            if (word.equals(",")) {
+                group.endExpression();
+            } else if (precedence != null) {
                 boolean isUnary = PRECEDENCE.containsKey(previous) && (word.equals("-") || word.equals("+"));
                 group.addOperator(word, isUnary ? UNARY : precedence);
             } else if (word.equals("(") || word.equals("case")) {
@@ -196,7 +202,7 @@ final class Outline {
                 group.endExpression();
                 group.isCondition = BEFORE_CONDITION.contains(word);
                 group.selects += word.equals("select") ? 1 : 0;
-            } else if (SEPARATORS.contains(word)) {
+            } else if (SEPARATORS.contains(word) || (word.equals("from") && !previous.equals("distinct"))) {
                 group.endExpression();
             } else {
                 return false;

@@ -55,7 +55,7 @@ public final class Pragmas {
     private static final Set<String> MAINTENANCE = names("incremental_vacuum optimize shrink_memory");
 
     /** The pragmas that respond to a new value with the value that is in effect, as in SQLite. */
-    private static final Set<String> RESPONDING = names("journal_mode locking_mode mmap_size");
+    private static final Set<String> RESPONDING = names("busy_timeout journal_mode locking_mode mmap_size");
 
     /** The other pragmas that read the database if they have no value. */
     private static final Set<String> OF_DATABASE =

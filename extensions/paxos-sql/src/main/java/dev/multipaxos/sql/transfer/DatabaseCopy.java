@@ -115,8 +115,8 @@ final class DatabaseCopy {
                 stored.add(column.get(1).getText());
             }
         }
-        boolean hasRowid =
-                source.rows("PRAGMA table_list(" + table + ")").get(0).get(4).getInteger() == 0;
+        // This pragma lists the key of a table without rowid. Unlike table_list, it compiles no view.
+        boolean hasRowid = source.rows("PRAGMA index_info(" + table + ")").isEmpty();
         Stream.of("rowid", "_rowid_", "oid")
                 .filter(alias -> hasRowid && !all.contains(alias))
                 .findFirst()
