@@ -22,7 +22,7 @@ record TransactionPlan(
         TRANSACT,
         IMMEDIATE,
         DEFERRED,
-        /** JDBC's default. All such transactions seem to share a thread, so one that has only read gives way at once. */
+        /** JDBC's default. These transactions seem to share a thread, so one that has only read gives way at once. */
         GIVING_WAY,
         READ_ONLY,
         /** The statements run in one round trip. A failure undoes all of them. */

@@ -28,6 +28,7 @@ import java.io.InputStream;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
@@ -204,7 +205,8 @@ class VersionsTest {
         // Wait until the leader has marked its disk so that earlier library versions cannot open it.
         Cluster.await(() -> !disk.required().equals(Bytes.EMPTY));
 
-        nodes.values().forEach(PaxosNode::close);
+        // The leader closes last. It would otherwise transfer its leadership, and the successor would adopt its vote.
+        List.of(leader % 3 + 1, (leader + 1) % 3 + 1, leader).forEach(this::stop);
         dropsUpgrades = false;
         start(leader, 1);
         start(leader % 3 + 1, 0);

@@ -239,8 +239,8 @@ public record SqlText(String text, List<Token> tokens) {
     }
 
     /**
-     * {@return a statement for a message, shortened, without comments, and with a question mark for each literal} SQLite
-     * may take a double-quoted name for a string, so such a name is shown only where it must be that of a table.
+     * {@return a statement for a message, shortened, without comments, and with a question mark for each literal}
+     * SQLite may take a double-quoted name for a string, so such a name is shown only in the place of a table.
      */
     public static String withoutValues(String sql) {
         StringBuilder shown = new StringBuilder();
