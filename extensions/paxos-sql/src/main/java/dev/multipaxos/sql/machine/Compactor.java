@@ -192,7 +192,7 @@ final class Compactor implements AutoCloseable {
             long free = pages.returnable();
             long left = free;
             // A reader that holds checkpoints back would make the moved pages pile up in the write-ahead log.
-            while (left > 0 && (quiet || free >= BUSY_FREE_PAGES) && !checkpoints.isHeldBack()) {
+            while (left > 0 && (quiet || free >= BUSY_FREE_PAGES) && !checkpoints.lagsBehindLongReader()) {
                 left = pauses.await(
                         () -> isObsolete(of) ? 0 : vacuum.step(store.database().statements(), of));
                 crashPoints.reached("free pages are returned");

@@ -119,7 +119,7 @@ public final class Checkpoints {
     }
 
     /** {@return whether a long reader keeps the checkpoints from copying many pages of the WAL} */
-    public boolean isHeldBack() {
+    public boolean lagsBehindLongReader() {
         return isLagging && (isPinned || hasLongReader());
     }
 

@@ -104,7 +104,8 @@ public final class ReadingConnection extends JDBC4Connection {
                 config.isGetGeneratedKeys());
     }
 
-    private PreparedStatement own(String sql) throws SQLException {
+    /** {@return a statement of the library, which does not count as a use by the application} */
+    PreparedStatement own(String sql) throws SQLException {
         return super.prepareStatement(
                 sql, ResultSet.TYPE_FORWARD_ONLY, ResultSet.CONCUR_READ_ONLY, ResultSet.CLOSE_CURSORS_AT_COMMIT);
     }
@@ -166,7 +167,7 @@ public final class ReadingConnection extends JDBC4Connection {
                     Objects.requireNonNull(schemaVersion.first(List.of()))
                             .getCells(0)
                             .getInteger(),
-                    () -> own(SchemaCache.DEFINITIONS));
+                    this);
             nesting = known;
         }
         return known;

@@ -10,24 +10,20 @@ import org.jspecify.annotations.Nullable;
 
 /** Shares the {@link NestingDepth} of the latest schema among the readers of one file. Thread-safe. */
 final class SchemaCache {
-    static final String DEFINITIONS = "SELECT type, tbl_name, sql FROM main.sqlite_schema WHERE type <> 'index'";
+    private static final String DEFINITIONS =
+            "SELECT type, tbl_name, sql FROM main.sqlite_schema WHERE type <> 'index'";
 
     private record Version(long number, NestingDepth nesting) {}
 
-    /** Prepares {@link #DEFINITIONS} on a reader's snapshot. */
-    interface Source {
-        PreparedStatement prepare() throws SQLException;
-    }
-
     private volatile @Nullable Version latest;
 
-    NestingDepth of(long schemaVersion, Source source) throws SQLException {
+    NestingDepth of(long schemaVersion, ReadingConnection snapshot) throws SQLException {
         Version known = latest;
         if (known != null && known.number() == schemaVersion) {
             return known.nesting();
         }
         List<NestingDepth.Definition> schema = new ArrayList<>();
-        try (PreparedStatement query = source.prepare();
+        try (PreparedStatement query = snapshot.own(DEFINITIONS);
                 ResultSet rows = query.executeQuery()) {
             while (rows.next()) {
                 schema.add(new NestingDepth.Definition(rows.getString(1), rows.getString(2), rows.getString(3)));

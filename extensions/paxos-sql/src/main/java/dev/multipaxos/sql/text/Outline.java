@@ -35,7 +35,7 @@ final class Outline {
     private static final int AND = 1;
     private static final int UNARY = OPERATORS.size() - 1;
     private static final Set<String> COSTLY = Set.of("in", "like", "glob", "match", "regexp", "between");
-    private static final Set<String> SEPARATORS = Set.of(";", "join", "when", "then", "else", "with", "recursive");
+    private static final Set<String> SEPARATORS = Set.of(",", ";", "join", "when", "then", "else", "with", "recursive");
     private static final Set<String> BEFORE_CONDITION = Set.of("where", "having", "on");
     private static final Set<String> BEFORE_VALUES = Set.of("select", "values", "set", "by", "returning");
     private static final Set<String> WRITING = Set.of("insert", "replace", "update", "delete", "drop");
@@ -187,9 +187,7 @@ final class Outline {
         /** Handles a keyword or sign, and returns false if it says nothing about the structure. */
         private boolean structure(String word) {
             Integer precedence = PRECEDENCE.get(word);
-            if (word.equals(",")) {
-                group.endExpression();
-            } else if (precedence != null) {
+            if (precedence != null) {
                 boolean isUnary = PRECEDENCE.containsKey(previous) && (word.equals("-") || word.equals("+"));
                 group.addOperator(word, isUnary ? UNARY : precedence);
             } else if (word.equals("(") || word.equals("case")) {
