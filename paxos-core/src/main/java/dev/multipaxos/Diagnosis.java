@@ -177,12 +177,22 @@ final class Diagnosis {
     private void checkDisk() {
         NodeStatus.Storage storage = status.storage();
         DiskSpace disk = storage.disk();
+        String obstacle = storage.trimObstacle();
         if (disk.level() != DiskSpace.Level.PLENTY) {
             add(
                     disk.isFull() ? Reason.DISK_FULL : Reason.DISK_LOW,
                     "the disk has only " + disk.usableBytes() + " bytes of free space"
                             + (disk.reason().isEmpty() ? "" : " (" + disk.reason() + ")"),
-                    "Free up space or enlarge the volume; the " + noun + " recovers automatically");
+                    obstacle.isEmpty()
+                            ? "Free up space or enlarge the volume; the " + noun + " recovers automatically"
+                            : "Remove what keeps the journal from being trimmed; a larger volume only buys time");
+        }
+        if (!obstacle.isEmpty()) {
+            int end = obstacle.lastIndexOf(". ");
+            add(
+                    Reason.JOURNAL_UNTRIMMED,
+                    "the journal cannot be trimmed: " + (end < 0 ? obstacle : obstacle.substring(0, end)),
+                    end < 0 ? "See the log of the " + noun : obstacle.substring(end + 2));
         }
         if (storage.writing().compareTo(WRITE_MAX) >= 0) {
             add(

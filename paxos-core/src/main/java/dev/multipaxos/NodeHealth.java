@@ -119,7 +119,9 @@ public final class NodeHealth {
          * A long transaction or read blocks a store, such as the writers of the SQL database: {@link
          * NodeStatus.Storage#storeBlockers}.
          */
-        STORE_BLOCKED(false);
+        STORE_BLOCKED(false),
+        /** The journal cannot be trimmed, so it may fill the disk: {@link NodeStatus.Storage#trimObstacle}. */
+        JOURNAL_UNTRIMMED(false);
 
         private final boolean keepsFromWork;
 

@@ -151,6 +151,14 @@ public final class NodeStatus extends NodeStatusProperties {
         default List<String> storeBlockers() {
             return List.of();
         }
+
+        /**
+         * {@return what keeps the journal from being trimmed, with the remedy as the last sentence; empty unless a trim
+         * is overdue} The wording may change.
+         */
+        default String trimObstacle() {
+            return "";
+        }
     }
 
     /** The node's pending requests and memory use. */
@@ -364,7 +372,8 @@ public final class NodeStatus extends NodeStatusProperties {
                         from.readsPastCache,
                         from.stores,
                         from.storeFullReason,
-                        from.storeBlockers),
+                        from.storeBlockers,
+                        from.trimObstacle),
                 new LoadValues(
                         from.pendingCalls,
                         from.pendingCallsMax,
@@ -492,6 +501,7 @@ public final class NodeStatus extends NodeStatusProperties {
                 .stores(storage().stores())
                 .storeFullReason(storage().storeFullReason())
                 .storeBlockers(storage().storeBlockers())
+                .trimObstacle(storage().trimObstacle())
                 .pendingCalls(load().pendingCalls())
                 .pendingCallsMax(load().pendingCallsMax())
                 .pendingBytes(load().pendingBytes())
@@ -721,7 +731,8 @@ public final class NodeStatus extends NodeStatusProperties {
             boolean readsPastCache,
             List<StoreStatus> stores,
             String storeFullReason,
-            List<String> storeBlockers)
+            List<String> storeBlockers,
+            String trimObstacle)
             implements Storage {
         @Override
         public String toString() {
@@ -732,7 +743,8 @@ public final class NodeStatus extends NodeStatusProperties {
                     + (readsPastCache ? "" : ", reads only through the page cache")
                     + stores.stream().map(store -> ", " + store).collect(Collectors.joining())
                     + (storeFullReason.isEmpty() ? "" : ", a store is full")
-                    + (storeBlockers.isEmpty() ? "" : ", a store is blocked");
+                    + (storeBlockers.isEmpty() ? "" : ", a store is blocked")
+                    + (trimObstacle.isEmpty() ? "" : ", the journal cannot be trimmed");
         }
     }
 

@@ -48,6 +48,7 @@ public final class NodeStatusBuilder {
     List<StoreStatus> stores = List.of();
     String storeFullReason = "";
     List<String> storeBlockers = List.of();
+    String trimObstacle = "";
     int pendingCalls;
     int pendingCallsMax = Limits.defaults().pendingCalls();
     long pendingBytes;
@@ -243,6 +244,12 @@ public final class NodeStatusBuilder {
     /** Sets {@link NodeStatus.Storage#storeBlockers}. The default is empty. */
     public NodeStatusBuilder storeBlockers(List<String> storeBlockers) {
         this.storeBlockers = List.copyOf(storeBlockers);
+        return this;
+    }
+
+    /** Sets {@link NodeStatus.Storage#trimObstacle}. The default is empty. */
+    public NodeStatusBuilder trimObstacle(String trimObstacle) {
+        this.trimObstacle = Objects.requireNonNull(trimObstacle, "trimObstacle");
         return this;
     }
 

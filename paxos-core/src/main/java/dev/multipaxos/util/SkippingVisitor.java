@@ -25,4 +25,7 @@ public interface SkippingVisitor extends DurableStorage.RecordVisitor {
      * @throws IOException if the record cannot be decoded
      */
     boolean allowsSkipping(int group, int kind, Bytes body) throws IOException;
+
+    /** Announces the journal position at which the next records begin. A storage need not call this. */
+    default void at(long position) {}
 }

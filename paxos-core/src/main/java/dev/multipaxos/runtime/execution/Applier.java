@@ -18,6 +18,8 @@ import java.util.List;
 import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -72,6 +74,7 @@ public final class Applier implements Job {
     private record Capture(Consumer<CapturedState> writer, long above) implements Task {
         @Override
         public void run(Applier apply) {
+            apply.captureNanos = 0;
             if (apply.snapshots.execution().hasCheckpoints()) {
                 // Creating a checkpoint flushes the store and blocks commands, so flush most of the data beforehand.
                 apply.afterFlush(() -> apply.onCapture(writer, above));
@@ -85,6 +88,7 @@ public final class Applier implements Job {
     private record RequestStored() implements Task {
         @Override
         public void run(Applier apply) {
+            apply.captureNanos = 0;
             apply.afterFlush(() ->
                     apply.mailbox.add(new Stored(apply.snapshots.execution().durableSlot())));
         }
@@ -121,7 +125,7 @@ public final class Applier implements Job {
     private record Install(SnapshotStore.Id id) implements Task {
         @Override
         public void run(Applier apply) {
-            apply.onInstall(id);
+            apply.onInstall(id, false);
         }
     }
 
@@ -207,6 +211,11 @@ public final class Applier implements Job {
 
     private volatile long executed; // written only by the apply thread
     private volatile ApplyProgress progress = ApplyProgress.NONE; // written only by the apply thread
+    private volatile long applyNanos; // written only by the apply thread
+    private volatile long captureNanos; // written only by the apply thread
+    private volatile @Nullable LongAdder hostApplyNanos;
+    private final AtomicReference<SnapshotStore.@Nullable Id> shortcut = new AtomicReference<>();
+    private long shortcutSlot = Long.MAX_VALUE; // owned by the loop
     private long queuedUpTo; // the last slot that was queued; owned by the loop
     private long checkedSlot = -1; // the last executed slot at the last check that found work; owned by the loop
 
@@ -336,9 +345,31 @@ public final class Applier implements Job {
         return snapshots.execution().isWitness();
     }
 
-    /** Sets the slot of the snapshot that the node has at startup. Must be called before the thread starts. */
-    public void begin(long snapshot) {
+    /**
+     * Sets the state at startup. Must be called before the thread starts.
+     *
+     * @param snapshot the slot of the snapshot that the node has
+     * @param replayNanos how long the replay of the slots after that snapshot took
+     */
+    public void begin(long snapshot, long replayNanos) {
         keptUpTo = snapshot;
+        applyNanos = replayNanos;
+    }
+
+    /** Adds {@link #applyNanos} to a total for all groups of a host. Must be called before a slot is queued. */
+    public void addApplyNanosTo(LongAdder total) {
+        total.add(applyNanos);
+        hostApplyNanos = total;
+    }
+
+    /** {@return the total time spent executing slots, including the replay at startup} Any thread may call this. */
+    public long applyNanos() {
+        return applyNanos;
+    }
+
+    /** {@return how long the last capture of the state and flush of the store took} Any thread may call this. */
+    public long captureNanos() {
+        return captureNanos;
     }
 
     /**
@@ -371,7 +402,21 @@ public final class Applier implements Job {
 
     /** Requests that a snapshot be restored. The response is {@link Installed} or {@link NotInstalled}. */
     public void install(SnapshotStore.Id id) {
-        tasks.add(new Install(id));
+        if (id.slot() >= shortcutSlot && shortcut.compareAndSet(null, id)) {
+            run(this::takeShortcut);
+        } else {
+            tasks.add(new Install(id));
+        }
+    }
+
+    /**
+     * Declares that a snapshot that reaches this slot is only a shortcut for slots that the node can also get from a
+     * log. Such a snapshot overtakes the queued slots, and {@code restore} must read all of it.
+     *
+     * @param slot {@link Long#MAX_VALUE} if no shortcut is expected
+     */
+    public void expectShortcut(long slot) {
+        shortcutSlot = slot;
     }
 
     /**
@@ -489,6 +534,7 @@ public final class Applier implements Job {
 
     private void onExecute(long slot, Value value, long queuedNanos) {
         backlogBytes.addAndGet(-(value.bytes() + SLOT_OVERHEAD_BYTES));
+        takeShortcut();
         if (slot <= installed) {
             return; // a restored snapshot covers this slot; the loop queued the slot before it learned of the snapshot
         }
@@ -501,6 +547,7 @@ public final class Applier implements Job {
         execution.execute(slot, value, completionSink);
         meters.applied(sample, slot, value);
         long nowNanos = nanoTime.getAsLong();
+        addApplyNanos(nowNanos - startNanos);
         progress = progress.after(slot, snapshots.execution().appliedCommands(), queuedNanos, startNanos, nowNanos);
         executed = slot;
         runWaiting();
@@ -508,6 +555,23 @@ public final class Applier implements Job {
             flushedNanos = nowNanos;
             completionSink.flush();
             publish();
+        }
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Only the apply thread writes.
+    private void addApplyNanos(long nanos) {
+        applyNanos += nanos;
+        LongAdder total = hostApplyNanos;
+        if (total != null) {
+            total.add(nanos);
+        }
+    }
+
+    private void takeShortcut() {
+        SnapshotStore.Id id = shortcut.get();
+        if (id != null) {
+            shortcut.set(null);
+            onInstall(id, true);
         }
     }
 
@@ -535,16 +599,21 @@ public final class Applier implements Job {
 
     /** Flushes the store, and then runs an action on the apply thread. Commands continue meanwhile. */
     private void afterFlush(Runnable action) {
+        long startNanos = nanoTime.getAsLong();
         CompletableFuture<?> flush = snapshots.execution().requestFlush();
         if (flush == null) {
             action.run();
             return;
         }
-        LoopEvent<ExecutionEvents> flushed = loop -> run(() -> {
-            flush.join(); // A failed flush stops the member.
-            action.run();
+        CompletableFuture<?> unused = flush.whenComplete((result, failure) -> {
+            long flushNanos = nanoTime.getAsLong() - startNanos;
+            LoopEvent<ExecutionEvents> flushed = loop -> run(() -> {
+                flush.join(); // A failed flush stops the member.
+                captureNanos = flushNanos;
+                action.run();
+            });
+            mailbox.add(flushed);
         });
-        CompletableFuture<?> unused = flush.whenComplete((result, failure) -> mailbox.add(flushed));
     }
 
     private void onCapture(Consumer<CapturedState> writer, long above) {
@@ -552,6 +621,7 @@ public final class Applier implements Job {
             mailbox.add(new Unchanged(executed));
             return;
         }
+        long startNanos = nanoTime.getAsLong() - captureNanos; // includes the flush
         CapturedState captured;
         try {
             captured = snapshots.execution().capture(executed);
@@ -566,10 +636,11 @@ public final class Applier implements Job {
             mailbox.add(new NotCaptured(executed, e));
             return;
         }
+        captureNanos = nanoTime.getAsLong() - startNanos;
         writer.accept(captured);
     }
 
-    private void onInstall(SnapshotStore.Id id) {
+    private void onInstall(SnapshotStore.Id id, boolean isShortcut) {
         boolean isKept = isWitness() && id.slot() > keptUpTo;
         if (id.slot() <= executed && !isKept) {
             mailbox.add(new NotInstalled(id));
@@ -583,7 +654,7 @@ public final class Applier implements Job {
                 mailbox.add(new Kept(restored));
                 return;
             }
-            restored = snapshots.restore(id);
+            restored = isShortcut ? snapshots.restoreWhole(id) : snapshots.restore(id);
         } catch (StorageException e) {
             LOG.warn("a snapshot cannot be used, so the state machine is unchanged: {}", e.getMessage());
             mailbox.add(new NotInstalled(id));

@@ -55,6 +55,23 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
     }
 
     /**
+     * Works like {@link #restore}, for a node that can also get the state from a log. If the state machine leaves bytes
+     * unread, the snapshot is discarded and the restore fails, because the state may be incomplete.
+     */
+    Restored restoreWhole(SnapshotStore.Id id) throws StorageException {
+        Restored restored = tryOut(id, () -> true);
+        if (restored.unreadBytes() > 0) {
+            dismiss(id, false);
+            throw new IllegalStateException("`restore` has not read the last " + restored.unreadBytes() + " of the "
+                    + id.bytes() + " bytes of another member's snapshot of slot " + id.slot()
+                    + ", so the state may be incomplete. Start the node again with a new state machine: it then"
+                    + " catches up from the log instead. To prevent this, make `restore` read to the end of the stream");
+        }
+        settle(id);
+        return restored;
+    }
+
+    /**
      * Verifies and promotes a snapshot without restoring it.
      *
      * @return the snapshot's header
@@ -138,7 +155,7 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
             StorageException failure = in.failure();
             if (failure == null) {
                 IllegalStateException refusal =
-                        refused(id, in.position(), dispensable.getAsBoolean() && dismiss(id), e);
+                        refused(id, in.position(), dispensable.getAsBoolean() && dismiss(id, true), e);
                 if (e instanceof Error error && !(e instanceof VirtualMachineError)) {
                     LOG.error("{}", refusal.getMessage());
                     throw error;
@@ -156,9 +173,9 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
      * Discards the snapshot. A failure to discard it is only logged, so that the caller still learns that the state
      * machine is partly restored. After such a failure, the snapshot may remain stored as an unverified snapshot.
      */
-    private boolean dismiss(SnapshotStore.Id id) {
+    private boolean dismiss(SnapshotStore.Id id, boolean failed) {
         try {
-            return store.dismiss(id, true);
+            return store.dismiss(id, failed);
         } catch (StorageException e) {
             LOG.warn(
                     "could not record durably that `restore` fails on the snapshot of slot {}; the next"

@@ -57,7 +57,7 @@ final class ApplyAssembly {
                 mailbox,
                 context.environment().meters(),
                 context.time()::nanoTime);
-        applier.begin(recovered.initialSnapshotState().snapshot().slot());
+        applier.begin(recovered.initialSnapshotState().snapshot().slot(), context.replayNanos());
     }
 
     private static PendingProposals proposals(GroupContext context, ClientSession<ProposeCall<?>> session) {

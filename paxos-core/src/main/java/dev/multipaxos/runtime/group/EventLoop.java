@@ -258,6 +258,7 @@ public final class EventLoop {
         parts.leaderFitness().check(nowNanos);
         parts.changes().checkTimeouts(nowNanos);
         parts.witnessSnapshots().requestIfDue(nowNanos);
+        frames.shortcut().requestIfDue(nowNanos);
         parts.backfill().advanceSearch();
     }
 

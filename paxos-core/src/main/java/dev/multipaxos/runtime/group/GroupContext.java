@@ -17,6 +17,7 @@ import dev.multipaxos.wire.FeatureLevels;
  *
  * @param wiring the connections between the components, which a simulation can intercept
  * @param execution the state machine after the replay
+ * @param replayNanos how long the replay took
  */
 record GroupContext(
         GroupConfig<?, ?> settings,
@@ -26,7 +27,8 @@ record GroupContext(
         Execution<?, ?> execution,
         Mailbox<EventDispatcher> mailbox,
         TimeSource time,
-        TurnClock clock) {
+        TurnClock clock,
+        long replayNanos) {
 
     /**
      * The maximum size of a snapshot chunk: small enough not to delay other messages, large enough for efficient reads.

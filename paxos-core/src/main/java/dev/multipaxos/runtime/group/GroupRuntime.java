@@ -53,6 +53,7 @@ import dev.multipaxos.runtime.store.StoreMonitor;
 import dev.multipaxos.runtime.store.ViewQuery;
 import dev.multipaxos.service.ClusterDisks;
 import dev.multipaxos.session.PriorityCalls;
+import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.FeedRequest;
 import dev.multipaxos.wire.client.FeedResponse;
@@ -550,6 +551,8 @@ public final class GroupRuntime<C, R> {
                 .snapshotTime(snapshot.slot() == 0 ? null : Instant.ofEpochMilli(snapshot.writtenMillis()))
                 .durablePosition(assembly.storage().writer().position())
                 .disk(assembly.storage().writer().space())
+                .trimObstacle(trimObstacle(
+                        assembly.storage().writer().position(), assembly.storage().writer().space()))
                 .writing(Duration.ofNanos(assembly.storage().writingNanos()))
                 .readsPastCache(settings.storage().readsPastCache())
                 .pendingCalls(requestBudget.count())
@@ -590,6 +593,13 @@ public final class GroupRuntime<C, R> {
                                 : identity.bootstrapConfig().origin().text())
                 .failure(why == null ? null : why.cause())
                 .build();
+    }
+
+    /** {@return the value of {@link NodeStatus.Storage#trimObstacle}, given the end of the journal and its disk} */
+    public String trimObstacle(long position, DiskSpace space) {
+        return ending.get() != null
+                ? ""
+                : assembly.snapshots().trimObstacle(position, space, assembly.execution().metadata().lags());
     }
 
     private String joining() {

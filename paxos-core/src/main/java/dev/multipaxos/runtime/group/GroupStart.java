@@ -1,10 +1,12 @@
 package dev.multipaxos.runtime.group;
 
+import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.ChosenMembers;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.execution.Execution;
+import dev.multipaxos.runtime.execution.ResultSink;
 import dev.multipaxos.runtime.execution.SlotExecution;
 import dev.multipaxos.runtime.journal.CorruptionReporter;
 import dev.multipaxos.runtime.loop.Mailbox;
@@ -40,6 +42,32 @@ public final class GroupStart {
         }
     }
 
+    /** Times a replay from its first slot on, which includes reading the journal but not restoring the snapshot. */
+    private static final class TimedReplay implements SlotExecution {
+        private final SlotExecution slots;
+        private final TimeSource time;
+        private boolean hasBegun;
+        private long startNanos;
+
+        TimedReplay(SlotExecution slots, TimeSource time) {
+            this.slots = slots;
+            this.time = time;
+        }
+
+        @Override
+        public void execute(long slot, Value value, ResultSink resultSink) {
+            if (!hasBegun) {
+                hasBegun = true;
+                startNanos = time.nanoTime();
+            }
+            slots.execute(slot, value, resultSink);
+        }
+
+        long nanos() {
+            return hasBegun ? time.nanoTime() - startNanos : 0;
+        }
+    }
+
     private GroupStart() {}
 
     /**
@@ -71,11 +99,12 @@ public final class GroupStart {
             SlotExecution slots = wiring.execution(execution);
             Mailbox<EventDispatcher> mailbox = new Mailbox<>(settings.limits().arrivingBytes());
             storage.watch(new CorruptionReporter(settings.group(), mailbox));
-            RecoveredState recovered = new StorageRecovery(settings, start, execution, slots, progress.executed())
-                    .recover(identity, wiring.time());
             TimeSource time = wiring.time();
+            TimedReplay replay = new TimedReplay(slots, time);
+            RecoveredState recovered = new StorageRecovery(settings, start, execution, replay, progress.executed())
+                    .recover(identity, time);
             GroupContext context = new GroupContext(
-                    settings, environment, wiring, recovered.identity(), execution, mailbox, time, new TurnClock(time));
+                    settings, environment, wiring, recovered.identity(), execution, mailbox, time, new TurnClock(time), replay.nanos());
             return new GroupRuntime<>(
                     settings, environment, time, status -> new GroupAssembly(context, start, recovered, slots, status));
         } catch (Throwable failure) {

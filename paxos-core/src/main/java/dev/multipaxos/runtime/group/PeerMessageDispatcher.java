@@ -11,6 +11,8 @@ import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
 import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.PeerGate;
+import dev.multipaxos.runtime.snapshot.SnapshotShortcut;
+import dev.multipaxos.runtime.snapshot.SnapshotShortcut.Offer;
 import dev.multipaxos.runtime.startup.Participation;
 import dev.multipaxos.runtime.startup.StateSources;
 import dev.multipaxos.util.OutOfLine;
@@ -45,6 +47,7 @@ final class PeerMessageDispatcher implements PeerFrames {
     private final AtomicLong refused = new AtomicLong();
     private final NodeIdentity identity;
     private final StateSources sources;
+    private final SnapshotShortcut shortcut;
 
     private int sender; // the sender of the frame that is being read
     private boolean wasControlMessage;
@@ -60,6 +63,11 @@ final class PeerMessageDispatcher implements PeerFrames {
         this.replica = parts.replica();
         this.identity = context.identity();
         this.sources = new StateSources(self, replica, parts.network());
+        this.shortcut = new SnapshotShortcut(parts.apply(), parts.snapshots(), (to, request) -> {
+            if (parts.network().supports(to, FeatureLevels.MEMBERS)) {
+                parts.network().send(to, request);
+            }
+        });
         this.leadership = parts.leadership();
         this.admissionControl = parts.admissionControl();
         this.clock = parts.clock();
@@ -145,6 +153,9 @@ final class PeerMessageDispatcher implements PeerFrames {
             refused.incrementAndGet();
         } else if (!sources.admits(envelope.from(), message)) {
             refused.incrementAndGet();
+        } else if (message instanceof Message.CatchUpReply part
+                && !shortcut.admits(envelope.from(), part, clock.nowNanos())) {
+            return; // The request is repeated.
         } else if (!replacesFirstSlot(envelope.from(), message) && mayKeep(message)) {
             parts.flow().receive(envelope.from(), envelope.storageId(), message, parts.driver());
             if (message instanceof Message.CatchUpReply reply) {
@@ -283,8 +294,11 @@ final class PeerMessageDispatcher implements PeerFrames {
         if (controlMessage instanceof ControlMessage.SnapshotOffer && !sources.isTrusted(from)) {
             refused.incrementAndGet();
         } else if (controlMessage instanceof ControlMessage.SnapshotOffer offer) {
-            long covered = parts.apply().covered();
-            parts.transfers().onOffer(from, offer, parts.apply().isWitness() ? covered + 1 : replica.slotOut());
+            long lowestUseful = parts.apply().isWitness() ? parts.apply().covered() + 1 : replica.slotOut();
+            Offer verdict = shortcut.judge(from, offer.id(), parts.network().connected());
+            if (verdict != Offer.DECLINE) {
+                parts.transfers().onOffer(from, offer, lowestUseful, verdict == Offer.FETCH);
+            }
         } else if (controlMessage instanceof ControlMessage.SnapshotRequest request) {
             parts.transfers().onRequest(from, request);
         } else if (controlMessage instanceof ControlMessage.SnapshotChunk chunk) {
@@ -292,7 +306,19 @@ final class PeerMessageDispatcher implements PeerFrames {
         } else if (controlMessage instanceof ControlMessage.SnapshotGone gone) {
             parts.transfers().onGone(from, gone);
         } else if (controlMessage instanceof ControlMessage.SnapshotWanted wanted) {
-            parts.transfers().onWanted(from, wanted.fromSlot());
+            onSnapshotWanted(from, wanted.fromSlot());
         }
+    }
+
+    private void onSnapshotWanted(int from, long fromSlot) {
+        if (parts.apply().isDurable()) {
+            parts.transfers().onMissing(from, fromSlot); // This node takes no snapshots by itself.
+        } else if (!parts.snapshots().distrustsRestore() || parts.network().isWitness(from)) {
+            parts.transfers().onWanted(from, fromSlot);
+        }
+    }
+
+    SnapshotShortcut shortcut() {
+        return shortcut;
     }
 }

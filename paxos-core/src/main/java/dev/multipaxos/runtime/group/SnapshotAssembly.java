@@ -35,14 +35,14 @@ final class SnapshotAssembly {
                 environment.meters());
         JournalTrim trim = new JournalTrim(
                 context.node(),
-                settings.retention(),
+                context.wiring().retentionOfProcess(transfers.retention()),
                 recovered.initialSnapshotState(),
                 storage,
                 transfers::lowestNeeded,
                 slot -> driver.handle(new Input.Snapshotted(slot)),
                 transfers::discardBefore);
         trim.retainForCursors(context.execution().metadata()::retainedFrom);
-        trim.retainForBackups(transfers.retention(), transfers::lowestExported);
+        trim.retainForBackups(transfers::lowestExported);
         snapshots = new Snapshots(
                 context.node(),
                 settings.retention(),

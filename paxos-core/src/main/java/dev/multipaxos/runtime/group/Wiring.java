@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.group;
 
+import dev.multipaxos.Retention;
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Parameters;
 import dev.multipaxos.runtime.execution.SlotExecution;
@@ -90,6 +91,11 @@ public interface Wiring {
      */
     default long announcedStorage(int node) {
         return 0;
+    }
+
+    /** {@return the retention settings of the host, if the node runs a host's catalog; otherwise the argument} */
+    default Retention retentionOfProcess(Retention ofNode) {
+        return ofNode;
     }
 
     /** {@return the groups of the hosts, if the node runs a host's catalog} */

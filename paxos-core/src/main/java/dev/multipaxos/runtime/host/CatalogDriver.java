@@ -298,7 +298,7 @@ final class CatalogDriver implements PooledGroup {
         if (isCurrent && reporting == 0 && node.replica().top() > node.replica().chosenUpTo()) {
             announce();
         }
-        node.assembly().snapshots().onDue();
+        node.assembly().snapshots().onDue(node.replica().top());
         wakeRequested = true;
     }
 

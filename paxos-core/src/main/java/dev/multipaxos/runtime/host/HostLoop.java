@@ -19,6 +19,7 @@ import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.memory.OutOfMemoryGuard;
 import dev.multipaxos.runtime.node.TransportThreadLoop;
+import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.runtime.store.StoreMonitor;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.util.OutOfLine;
@@ -35,7 +36,9 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -89,6 +92,7 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     private final OutOfMemoryGuard guard;
     private final ConditionWaiters conditionWaiters = new ConditionWaiters();
 
+    private final LongAdder replayNanos = new LongAdder();
     private final long tickNanos;
     private final long heartbeatNanos;
     private final long electionNanos;
@@ -258,6 +262,10 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
                                 < HANG_ELECTIONS
                                         * parts.timing().electionTimeout().toNanos());
         isDiskHealthy = peers.canLead() && space.level() == DiskSpace.Level.PLENTY;
+        if (replayNanos.sum() >= Snapshots.REPLAY_NANOS_MAX) { // A restart replays all groups, so their sum counts.
+            replayNanos.reset();
+            groupReconciler.all().forEach(HostedGroup::shortenReplay);
+        }
         catalog.runChecks();
         NodeLog.setLogContext(null);
         parts.warnings().logIfDue();
@@ -467,6 +475,17 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     @Override
     public void forEachGroup(Consumer<GroupSample> action) {
         groupReconciler.all().forEach(group -> action.accept(group.sample()));
+    }
+
+    /** {@return the apply time of all groups since they were last asked to shorten their replay} */
+    LongAdder replayNanos() {
+        return replayNanos;
+    }
+
+    @Override
+    public Stream<String> trimObstacles() {
+        DiskSpace space = parts.journal().space();
+        return groupReconciler.all().stream().map(group -> group.trimObstacle(space));
     }
 
     @Override

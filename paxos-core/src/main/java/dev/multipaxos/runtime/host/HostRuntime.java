@@ -6,6 +6,7 @@ import dev.multipaxos.Limits;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.Retention;
 import dev.multipaxos.StopSafety;
 import dev.multipaxos.runtime.calls.Callbacks;
 import dev.multipaxos.runtime.config.JoinConfig;
@@ -185,6 +186,11 @@ public final class HostRuntime {
             @Override
             public TimeSource time() {
                 return time;
+            }
+
+            @Override
+            public Retention retentionOfProcess(Retention ofNode) {
+                return options.retention;
             }
 
             @Override

@@ -20,9 +20,11 @@ import dev.multipaxos.runtime.loop.GroupBudget;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.store.LostData;
 import dev.multipaxos.runtime.store.StoreLifecycle;
+import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.util.OutOfLine;
+import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
@@ -222,6 +224,21 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         });
     }
 
+    /** Takes a snapshot if that costs at most a tenth of the replay that it saves. */
+    void shortenReplay() {
+        RunningGroup run = running;
+        if (run != null) {
+            run.shortenReplay();
+        }
+    }
+
+    /** {@return what in this group keeps the journal from being trimmed; empty if nothing} Any thread may call this. */
+    String trimObstacle(DiskSpace space) {
+        Open<S, C, R> now = open;
+        String obstacle = now == null ? "" : now.node().trimObstacle(host.journal().position(), space);
+        return obstacle.isEmpty() ? "" : "in group " + PeerText.quoted(entry.name()) + ", " + obstacle;
+    }
+
     // ---- lifecycle
 
     TickScheduler.Place place() {
@@ -275,6 +292,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         WorkerPools pools = host.workerPools();
         parts.fitnessReports().share(host.catalogNode().assembly().fitnessReports(), Placement::hostOf);
         parts.leaderFitness().reportTo(host.catalogNode().assembly().slowdowns()::onGroupFinding);
+        parts.apply().addApplyNanosTo(loop.replayNanos());
         storage = part;
         running = new RunningGroup(
                 loop,

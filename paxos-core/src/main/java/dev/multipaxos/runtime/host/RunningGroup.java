@@ -92,6 +92,13 @@ final class RunningGroup {
         owner.enqueue();
     }
 
+    /** Implements {@link HostedGroup#shortenReplay}. */
+    void shortenReplay() {
+        if (parts.snapshots().shortenReplay()) {
+            owner.enqueue();
+        }
+    }
+
     /** Handles a change to the group's catalog entry. */
     void follow(GroupEntry now) {
         isMoving = now.isMoving();

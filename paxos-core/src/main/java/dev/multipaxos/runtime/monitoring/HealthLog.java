@@ -158,6 +158,7 @@ public final class HealthLog {
                 || reason == NodeHealth.Reason.MEMBERS_UNREACHABLE
                 || reason == NodeHealth.Reason.WORK_FAILED
                 || reason == NodeHealth.Reason.CURSOR_LAGGING
+                || reason == NodeHealth.Reason.JOURNAL_UNTRIMMED
                 || reason == NodeHealth.Reason.ADDRESSES_INCOMPLETE;
     }
 

@@ -178,6 +178,7 @@ public final class StatusText {
                 .stores(stores(fields, storage.stores()))
                 .storeFullReason(fields.text("storeFullReason", storage.storeFullReason()))
                 .storeBlockers(fields.texts("storeBlocker", storage.storeBlockers()))
+                .trimObstacle(fields.text("trimObstacle", storage.trimObstacle()))
                 .connected(fields.ids("connected", peers.connected()))
                 .roundTrips(nanos(fields, "roundTripNanos", peers.roundTrips()))
                 .lags(nanos(fields, "peerLagNanos", peers.lags()))

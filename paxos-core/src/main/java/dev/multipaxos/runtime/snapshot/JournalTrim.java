@@ -31,7 +31,6 @@ public final class JournalTrim {
     private final LongConsumer snapshotted;
     private final LongConsumer discardBefore;
     private final JournalHold hold;
-    private JournalHold backupHold;
     private LongUnaryOperator backups = from -> Long.MAX_VALUE;
     private LongSupplier cursors = () -> Long.MAX_VALUE;
     private final long trimmedBefore; // Earlier runs trimmed the journal up to this slot.
@@ -55,6 +54,7 @@ public final class JournalTrim {
      * Creates an instance.
      *
      * @param self this node's id
+     * @param retention the settings of the process, because those of a hosted group would set no limit
      * @param initialSnapshotState the truncation point and the corruption found at startup
      * @param storage performs the truncation
      * @param lowestNeeded returns the lowest slot that must stay in the journal for the receiver of a
@@ -77,7 +77,6 @@ public final class JournalTrim {
         this.snapshotted = snapshotted;
         this.discardBefore = discardBefore;
         this.hold = new JournalHold(retention);
-        this.backupHold = new JournalHold(retention);
         this.trimmedBefore = initialSnapshotState.trimmedUpTo();
         this.trimmedUpTo = trimmedBefore;
         this.trimPosition = storage.writer().position();
@@ -98,15 +97,28 @@ public final class JournalTrim {
         cursors = firstSlot;
     }
 
-    /**
-     * Sets the source of the first slot that backups need, which works like the one for members.
-     *
-     * @param ofProcess the settings that limit how much of the journal is kept for backups. Those of a hosted group
-     *     would set no limit
-     */
-    public void retainForBackups(Retention ofProcess, LongUnaryOperator firstSlot) {
-        backupHold = new JournalHold(ofProcess);
+    /** Sets the source of the first slot that backups need, which works like the one for members. */
+    public void retainForBackups(LongUnaryOperator firstSlot) {
         backups = firstSlot;
+    }
+
+    /** {@return the settings of the process} */
+    Retention retention() {
+        return retention;
+    }
+
+    /** {@return the slot up to which a snapshot or the state machine's own store covers the log} */
+    long coveredUpTo() {
+        return Math.max(snapshotSlot, stored);
+    }
+
+    /** {@return the first slot that is retained for a member or a backup that receives a snapshot} */
+    long heldFrom() {
+        return Math.min(lowestNeeded.applyAsLong(held(hold)), backups.applyAsLong(held(hold)));
+    }
+
+    boolean isSpaceLow() {
+        return isSpaceLow;
     }
 
     /** Trims the journal if the node's previous run ended before it had done so. Called every few ticks. */
@@ -155,7 +167,6 @@ public final class JournalTrim {
 
     private void onCovered(long slot, long position) {
         hold.passed(slot, position);
-        backupHold.passed(slot, position);
         snapshotted.accept(slot);
         trim();
     }
@@ -202,7 +213,7 @@ public final class JournalTrim {
 
     /** Trims the journal if the last trim had to keep slots that are covered. */
     void trimIfHeld() {
-        if (trimmedUpTo < Math.max(snapshotSlot, stored)) {
+        if (trimmedUpTo < coveredUpTo()) {
             trim();
         }
     }
@@ -225,8 +236,7 @@ public final class JournalTrim {
     }
 
     private void trim(boolean evenWithoutSlots) {
-        long needed = Math.min(lowestNeeded.applyAsLong(held(hold)), backups.applyAsLong(held(backupHold)));
-        long upTo = Math.min(Math.max(snapshotSlot, stored), needed - 1);
+        long upTo = Math.min(coveredUpTo(), heldFrom() - 1);
         if (!isSpaceLow) {
             upTo = Math.min(upTo, Math.max(trimmedUpTo, cursors.getAsLong() - 1));
         }

@@ -6,8 +6,8 @@ import dev.multipaxos.util.Backoff;
 /**
  * Decides when a snapshot must replace data that the disk has lost. Such a repair snapshot is taken even if no command
  * was executed since the last snapshot, and is retried if it fails. {@link JournalTrim} then deletes the corrupt part
- * of the journal, once that part is obsolete and no longer lies in the segment that is being written. Owned by the
- * event loop.
+ * of the journal, once that part is obsolete and no longer lies in the segment that is being written. Other failed
+ * snapshots are retried with the same backoff. Owned by the event loop.
  */
 final class Repair {
 
@@ -26,10 +26,11 @@ final class Repair {
     private final long lostUpTo; // A member's snapshot must reach this slot to cover all lost or trimmed slots.
 
     private boolean due; // Whether a snapshot is needed even if no command was executed since the last snapshot.
+    private boolean isRetryDue; // Whether the last attempt at an ordinary snapshot has failed.
     private boolean running; // Whether the snapshot in progress is a repair.
     private long repairedSlot = -1; // The last executed slot when the last repair began; -1 if that repair failed.
     private int pause; // The number of checks until the next attempt.
-    private int failures; // The number of consecutive failed repairs.
+    private int failures; // The number of consecutive failed attempts.
 
     /**
      * Creates an instance.
@@ -54,6 +55,16 @@ final class Repair {
         return due;
     }
 
+    /** {@return whether a failed snapshot of any kind will be retried} */
+    boolean isRetryDue() {
+        return isRetryDue;
+    }
+
+    /** {@return whether the pause after a failure is not over} */
+    boolean isPaused() {
+        return pause > 0;
+    }
+
     /** {@return whether the state machine has yet to execute slots that the disk has lost} Any thread may call this. */
     boolean isRebuilding() {
         return apply.executedUpTo() < chosenUpTo;
@@ -67,18 +78,20 @@ final class Repair {
     }
 
     /**
-     * Checks whether a repair is due. Called every few ticks.
+     * Checks whether a repair or a retry is due. Called every few ticks.
      *
      * @param taking whether a snapshot is in progress, for any reason
-     * @return whether a repair begins now, in which case the caller starts a snapshot
+     * @return whether an attempt begins now, in which case the caller starts a snapshot
      */
     boolean startIfDue(boolean taking) {
         if (pause > 0) {
             pause--;
             return false;
         }
-        if (!due || taking || isRebuilding() || apply.executedUpTo() < damagedSlot) {
+        if (taking || isRebuilding()) {
             return false;
+        } else if (!due || apply.executedUpTo() < damagedSlot) {
+            return isRetryDue;
         }
         due = false;
         repairedSlot = apply.executedUpTo();
@@ -101,15 +114,25 @@ final class Repair {
 
     /** Records that the snapshot in progress has succeeded, or was not needed. */
     void succeeded() {
-        failures = running ? 0 : failures;
+        if (running || !due) {
+            failures = 0;
+            pause = 0;
+        }
+        isRetryDue = false;
         running = false;
     }
 
-    /** Records that the snapshot in progress has failed. */
-    void failed() {
+    /**
+     * Records that the snapshot in progress has failed. An attempt that another trigger has started during a pause does
+     * not lengthen the pause.
+     *
+     * @param isAutomatic whether the node takes snapshots by itself; if not, only a repair is retried
+     */
+    void failed(boolean isAutomatic) {
         repairedSlot = -1;
-        if (running) {
-            due = true;
+        due |= running;
+        isRetryDue = running || isAutomatic;
+        if (isRetryDue && pause == 0) {
             pause = (int) Backoff.delay(PAUSE_CHECKS, PAUSE_CHECKS_MAX, failures);
             failures++;
         }

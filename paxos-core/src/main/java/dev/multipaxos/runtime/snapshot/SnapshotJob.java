@@ -68,6 +68,7 @@ public final class SnapshotJob implements Job {
     private volatile boolean unverified;
     private volatile LongSupplier durablyChosenUpTo = () -> Long.MAX_VALUE;
     private volatile boolean finished;
+    private volatile long writeNanos;
     private final AtomicLong writes = new AtomicLong();
 
     public SnapshotJob(
@@ -222,6 +223,11 @@ public final class SnapshotJob implements Job {
         return writes.get();
     }
 
+    /** {@return how long the last snapshot took to write} Any thread may call this. */
+    long writeNanos() {
+        return writeNanos;
+    }
+
     /** {@return whether a state is waiting to be written, or a snapshot to be promoted} */
     public boolean hasWork() {
         synchronized (lock) {
@@ -325,13 +331,14 @@ public final class SnapshotJob implements Job {
 
     private void taken(CapturedState state, Taken taken, Meters.@Nullable TimerSample measured, long startNanos) {
         SnapshotStore.Id id = taken.id();
+        writeNanos = time.nanoTime() - startNanos;
         LOG.info(
                 "node {} took a snapshot of slot {}: {} sessions, {} bytes, in {} ms",
                 node,
                 id.slot(),
                 state.sessions().sessions().size(),
                 id.bytes(),
-                (time.nanoTime() - startNanos) / 1_000_000);
+                writeNanos / 1_000_000);
         meters.wrote(measured, id.slot(), id.bytes());
         HostedSnapshots.whenDurableIn(store, () -> mailbox.add(taken));
     }

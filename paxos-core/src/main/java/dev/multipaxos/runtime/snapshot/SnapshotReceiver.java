@@ -117,8 +117,9 @@ final class SnapshotReceiver {
      * Handles a member's offer of a snapshot.
      *
      * @param lowestUseful the lowest slot that a snapshot must reach to be useful to this node
+     * @param atOnce whether to fetch the snapshot even if execution has not stalled
      */
-    void onOffer(int from, ControlMessage.SnapshotOffer offer, long lowestUseful, long nowNanos) {
+    void onOffer(int from, ControlMessage.SnapshotOffer offer, long lowestUseful, boolean atOnce, long nowNanos) {
         SnapshotStore.Id id = TransferJob.id(group, offer.id());
         pollExecuted(nowNanos);
         if (id.slot() < lowestUseful || id.slot() <= executed || isAvoided(from, id, nowNanos)) {
@@ -126,7 +127,7 @@ final class SnapshotReceiver {
         }
         offers.put(from, new Offered(id, nowNanos));
         boolean isOfHost = HostedSnapshots.isHosted(store) || group == BootstrapConfig.CATALOG;
-        boolean isCheap = isOfHost && id.bytes() <= HostedSnapshots.SMALL_BYTES_MAX;
+        boolean isCheap = atOnce || (isOfHost && id.bytes() <= HostedSnapshots.SMALL_BYTES_MAX);
         if (incoming == null && nowNanos >= notBeforeNanos && (isCheap || nowNanos - executedNanos >= STALLED_NANOS)) {
             beginBest(nowNanos);
         }

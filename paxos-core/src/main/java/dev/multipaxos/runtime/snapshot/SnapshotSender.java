@@ -130,10 +130,10 @@ final class SnapshotSender {
     }
 
     /**
-     * Offers a witness a snapshot that covers this slot. A standalone node takes no snapshot just for the witness,
-     * because it will eventually take one anyway. A group on a host does take one, because waiting is costly there:
-     * until the witness has the snapshot, every compaction of the journal on the witness's host must copy the group's
-     * log.
+     * Offers a witness or a lagging member a snapshot that covers this slot. The snapshot may be unverified, and this
+     * node keeps its fallback. A standalone node takes no snapshot for the request, because it will eventually take one
+     * anyway. A group on a host does take one, because waiting is costly there: until a witness has the snapshot, every
+     * compaction of the journal on the witness's host must copy the group's log.
      */
     void onWanted(int to, long fromSlot) {
         try {

@@ -54,6 +54,11 @@ final class SnapshotVerification {
         return isOn;
     }
 
+    /** {@return whether the whole log is kept, because {@code restore} is known to fail} */
+    boolean keepsWholeLog() {
+        return isOn && failed;
+    }
+
     /** Records a new unverified snapshot. */
     void begin(SnapshotStore.Id id) {
         snapshot = id;
@@ -132,7 +137,7 @@ final class SnapshotVerification {
      * restore succeeds. Meanwhile the disk may fill up. The node then rejects new commands, but no commands are lost.
      */
     private void end(String why) {
-        if (isOn && failed) {
+        if (keepsWholeLog()) {
             if (!warned) {
                 warned = true;
                 LOG.warn(

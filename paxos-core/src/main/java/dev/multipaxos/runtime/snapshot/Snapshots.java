@@ -7,6 +7,9 @@ import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.loop.StopReason;
+import dev.multipaxos.runtime.metadata.CursorLag;
+import dev.multipaxos.runtime.snapshot.OverdueTrim.Cause;
+import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.stored.SnapshotPart;
@@ -21,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The apply thread captures the state, and {@link SnapshotJob} writes it. Once the snapshot is durable, the part of
  * the journal that the snapshot covers is truncated ({@link JournalTrim}). Every member takes its own snapshots,
- * regardless of which member leads or is offline. A snapshot is also taken when the disk has lost data ({@link
- * Repair}).
+ * regardless of which member leads or is offline. A snapshot is due when the journal has grown by a certain size, when
+ * a restart would replay for too long, and when the disk has lost data ({@link Repair}).
  *
  * <p>Only an actual restore shows whether the application's {@code restore} can read the output of its {@code writeTo}.
  * A new snapshot is therefore unverified at first. The previous snapshot and the log after it are kept as a fallback.
@@ -53,7 +56,15 @@ public final class Snapshots {
         }
     }
 
+    /** A snapshot is due when the slots since the last one have taken this long to execute. */
+    public static final long REPLAY_NANOS_MAX = 5_000_000_000L;
+
+    /** A snapshot that only shortens the replay waits until the replay takes this many times as long as a snapshot. */
+    private static final int APPLY_PER_SNAPSHOT = 10;
+
     private final Retention retention;
+    private final boolean isAutomatic; // Whether the process takes snapshots by itself.
+    private final OverdueTrim overdue;
     private final Applier apply;
     private final SnapshotJob job;
     private final JournalWriter journal;
@@ -75,6 +86,9 @@ public final class Snapshots {
             awaitsMemberSnapshot;
     private long awaitedSlot; // On a host, the slot that the snapshot for this witness must reach.
     private long startPosition; // The journal position when the last attempt began.
+    private long startApplyNanos; // The total apply time when the last attempt began.
+    private long dueAtSlot = Long.MAX_VALUE; // A snapshot is due as soon as this slot is executed.
+    private boolean distrustsRestore; // Whether an earlier restore has failed, or has left bytes unread.
     private TransferJob.@Nullable Copied copied; // A snapshot to delete once the store has made its slot durable.
     private volatile View view;
     private Supplier<EncryptionStatus> encryption = () -> EncryptionStatus.NONE;
@@ -101,6 +115,8 @@ public final class Snapshots {
             JournalTrim trim,
             Consumer<Consumer<NodeListener>> notifier) {
         this.retention = retention;
+        this.isAutomatic = trim.retention().snapshotEveryBytes() > 0;
+        this.overdue = new OverdueTrim(trim.retention());
         this.apply = apply;
         this.job = job;
         this.journal = journal;
@@ -114,7 +130,8 @@ public final class Snapshots {
         this.startPosition = journal.position() - initialSnapshotState.journalBytes();
         this.repair = new Repair(initialSnapshotState, apply, trim);
         boolean mayFallBack = !repair.isDue() && !repair.isRebuilding();
-        boolean verified = found.slot() > 0 && !isPartial && !job.hasDismissed();
+        this.distrustsRestore = isPartial || job.hasDismissed();
+        boolean verified = found.slot() > 0 && !distrustsRestore;
         job.follow(journal::durablyChosenUpTo);
         this.snapshotVerification =
                 new SnapshotVerification(self, retention, mayFallBack, verified, job.hasFailed(), startPosition);
@@ -138,10 +155,96 @@ public final class Snapshots {
         }
         long every = retention.snapshotEveryBytes();
         boolean isLong = every > 0 && journal.position() - startPosition >= every;
-        if (!taking && (isLong || isDueForSpace || storePoller.checkPollDue()) && !repair.isRebuilding()) {
+        boolean isDue = isLong || isDueForSpace || apply.executedUpTo() >= dueAtSlot;
+        if (!taking && (isDue || storePoller.checkPollDue()) && !repair.isRebuilding()) {
             isDueForSpace = false;
+            dueAtSlot = Long.MAX_VALUE;
+            begin();
+        } else if (isAutomatic && replayNanos() >= REPLAY_NANOS_MAX) {
+            shortenReplay();
+        }
+        checkTrim();
+    }
+
+    /** {@return how long the slots since the last attempt took to execute} */
+    private long replayNanos() {
+        return apply.applyNanos() - startApplyNanos;
+    }
+
+    /**
+     * Starts a snapshot because a restart would replay for too long, unless snapshots would then take more than a tenth
+     * of the apply time. For a state machine with a store, the snapshot is a flush.
+     *
+     * @return whether a snapshot was started
+     */
+    public boolean shortenReplay() {
+        long costNanos = apply.captureNanos() + (apply.isDurable() ? 0 : job.writeNanos());
+        boolean starts = replayNanos() > APPLY_PER_SNAPSHOT * costNanos
+                && !taking
+                && !apply.isWitness()
+                && !repair.isRebuilding();
+        if (starts) {
             begin();
         }
+        return starts;
+    }
+
+    /** Determines whether the trim that was due has become possible, and otherwise what delays it. */
+    private void checkTrim() {
+        long slot = overdue.dueSlot();
+        if (slot == 0) {
+            return;
+        }
+        // The fallback for an unverified snapshot is intended, and ends by itself.
+        boolean isFallback = snapshotVerification.isOn() && !snapshotVerification.keepsWholeLog() && !isPartial;
+        if (slot > Math.max(trim.coveredUpTo(), isFallback ? view.slot() : 0)) {
+            overdue.delayedBy(whyUncovered(slot));
+        } else if (slot >= trim.heldFrom()) {
+            overdue.delayedBy(Cause.TRANSFER);
+        } else {
+            overdue.met();
+        }
+    }
+
+    private Cause whyUncovered(long slot) {
+        if (snapshotVerification.keepsWholeLog()) {
+            return Cause.RESTORE_FAILED;
+        } else if (isPartial && snapshotVerification.isOn()) {
+            return Cause.RESTORE_PARTIAL;
+        } else if (awaitsMemberSnapshot) {
+            return Cause.WITNESS;
+        } else if (taking && !asksOnlyStore()) {
+            return Cause.UNFINISHED;
+        } else if (!isAutomatic) {
+            return Cause.ON_DEMAND;
+        } else if (apply.executedUpTo() < slot) {
+            return Cause.UNCHOSEN;
+        }
+        return apply.isDurable() ? Cause.STORE : Cause.NONE;
+    }
+
+    private boolean asksOnlyStore() {
+        return served.isEmpty() && !wanted && apply.isDurable();
+    }
+
+    /**
+     * {@return what keeps the journal from being trimmed, with the remedy as the last sentence; empty unless a trim is
+     * overdue} Any thread may call this.
+     *
+     * @param position the end of the journal
+     */
+    public String trimObstacle(long position, DiskSpace space, List<CursorLag> cursors) {
+        return overdue.describe(position, space.level() != DiskSpace.Level.PLENTY, cursors);
+    }
+
+    /** {@return whether a restore on this node has failed or has left bytes unread, and none has succeeded since} */
+    public boolean distrustsRestore() {
+        return distrustsRestore;
+    }
+
+    /** {@return the retention settings of the process} */
+    public Retention retention() {
+        return trim.retention();
     }
 
     /**
@@ -246,7 +349,7 @@ public final class Snapshots {
      * @param again whether to take a snapshot even if no command was executed since the last snapshot
      */
     void want(boolean again) {
-        if (!taking && !repair.isRebuilding()) {
+        if (!taking && !repair.isRebuilding() && (again || !repair.isPaused())) {
             snapshotVerification.end();
             wanted = true;
             if (again) {
@@ -279,6 +382,7 @@ public final class Snapshots {
         isDueForSpace = tight && retention.snapshotEveryBytes() > 0 && !taking;
         if (tight) {
             snapshotVerification.endForLowSpace();
+            overdue.expect(isAutomatic ? 0 : apply.executedUpTo(), journal.position());
         }
     }
 
@@ -298,14 +402,17 @@ public final class Snapshots {
     }
 
     private void begin() {
+        overdue.expect(apply.executedUpTo(), journal.position());
         if (apply.isWitness()) {
             awaitsMemberSnapshot = true;
             return;
         }
         taking = true;
         startPosition = journal.position();
+        startApplyNanos = apply.applyNanos();
         served.addAll(waitingCalls);
         waitingCalls.clear();
+        checkTrim();
         // Write no snapshot after a partial restore: the state may be incomplete, and the log still has all data.
         if (isPartial && snapshotVerification.isOn()) {
             served.forEach(call -> call.succeed(apply.shownUpTo()));
@@ -313,7 +420,7 @@ public final class Snapshots {
             return;
         }
         job.setUnverified(snapshotVerification.isOn());
-        if (served.isEmpty() && !wanted && apply.isDurable()) {
+        if (asksOnlyStore()) {
             apply.requestStored(); // The state machine's own store covers the log, just as a snapshot does.
             return;
         }
@@ -322,6 +429,7 @@ public final class Snapshots {
 
     private void succeeded() {
         repair.succeeded();
+        overdue.succeeded();
         end();
     }
 
@@ -329,6 +437,7 @@ public final class Snapshots {
         taking = false;
         wanted = false;
         served.clear();
+        checkTrim();
         if (!waitingCalls.isEmpty()) {
             begin();
         }
@@ -368,7 +477,7 @@ public final class Snapshots {
     /** Records that the state machine's own store covers the slots up to this one. */
     public void onStored(long slot) {
         snapshotVerification.stored(startPosition);
-        if (storePoller.onStored(slot, apply.executedUpTo(), startPosition)) {
+        if (storePoller.onStored(slot, apply.executedUpTo(), startPosition, trim.isSpaceLow())) {
             trim.stored(slot, startPosition);
         }
         TransferJob.Copied unneeded = copied;
@@ -397,12 +506,12 @@ public final class Snapshots {
         succeeded();
     }
 
-    /**
-     * Handles a failed attempt. The next attempt is made when the journal has grown by another snapshot interval, or on
-     * request. A repair is retried automatically.
-     */
+    /** Handles a failed attempt. {@link Repair} schedules the next one. */
     public void onFailed(long slot, Throwable why) {
-        repair.failed();
+        repair.failed(isAutomatic);
+        if (repair.isRetryDue()) {
+            overdue.failed(why);
+        }
         served.forEach(call -> call.fail(slot, why));
         end();
     }
@@ -412,9 +521,11 @@ public final class Snapshots {
         if (installed.slot() > view.slot()) {
             view = installed;
             startPosition = journal.position();
+            startApplyNanos = apply.applyNanos();
             repair.installed(installed.slot());
             trim.installed(installed.slot());
             isPartial = installed.unreadBytes() > 0;
+            distrustsRestore = isPartial;
             snapshotVerification.restored(!isPartial, startPosition);
         }
         trim.trim();
@@ -428,6 +539,7 @@ public final class Snapshots {
         trim.coveredBySnapshot(kept.slot(), startPosition);
         startPosition = journal.position();
         repair.succeeded();
+        overdue.met(); // The leader's snapshot may end a little before the slot that this witness had reached.
         notifier.accept(listener -> listener.snapshotKept(kept.slot()));
     }
 
@@ -439,9 +551,20 @@ public final class Snapshots {
         if (apply.isWitness()) {
             awaitedSlot = apply.executedUpTo();
             awaitsMemberSnapshot |= awaitedSlot > view.slot();
+            overdue.expect(awaitedSlot, journal.position());
+            checkTrim();
         } else if (!taking && !repair.isRebuilding()) {
             begin();
         }
+    }
+
+    /** Works like {@link #onDue()} for a host's catalog, whose votes up to a slot hold the segments of all groups. */
+    public void onDue(long votedUpTo) {
+        overdue.expect(votedUpTo, journal.position());
+        if (trim.isSpaceLow() && votedUpTo > apply.executedUpTo()) {
+            dueAtSlot = votedUpTo; // The journal may not grow enough for another compaction.
+        }
+        onDue();
     }
 
     /** {@return whether a snapshot is in progress, or this witness is waiting for the snapshot of a member} */
@@ -449,9 +572,9 @@ public final class Snapshots {
         return taking || awaitsMemberSnapshot;
     }
 
-    /** {@return whether a later {@link #startIfDue} may start a snapshot to replace data that the disk has lost} */
+    /** {@return whether a later {@link #startIfDue} may start a repair, or repeat an attempt to free space} */
     public boolean isRepairDue() {
-        return repair.isDue();
+        return repair.isDue() || repair.isRetryDue() || (trim.isSpaceLow() && storePoller.isPolling());
     }
 
     /** Fails all waiting calls because the node is stopping. */

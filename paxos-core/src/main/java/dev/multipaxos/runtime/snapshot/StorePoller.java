@@ -19,9 +19,14 @@ final class StorePoller {
 
     /** {@return whether the store should be asked now} Called every few ticks, unless a request is in progress. */
     boolean checkPollDue() {
-        checks = storedSlot < awaitedSlot ? checks + 1 : 0;
+        checks = isPolling() ? checks + 1 : 0;
         isPoll = checks > 0 && checks % CHECKS_PER_POLL == 0;
         return isPoll;
+    }
+
+    /** {@return whether the store is being polled} */
+    boolean isPolling() {
+        return storedSlot < awaitedSlot;
     }
 
     /**
@@ -29,13 +34,14 @@ final class StorePoller {
      *
      * @param executed the last executed slot
      * @param position the journal position when the store was asked
+     * @param isSpaceLow whether even a small part of the journal is worth a trim
      * @return false if a poll has found no progress, so that a trim would be a wasted fsync
      */
-    boolean onStored(long slot, long executed, long position) {
+    boolean onStored(long slot, long executed, long position, boolean isSpaceLow) {
         boolean isNew = !isPoll || slot > storedSlot;
         if (slot >= (isPoll ? awaitedSlot : executed)) {
             caughtUpPosition = position;
-        } else if (!isPoll && position - caughtUpPosition >= BYTES_MIN) {
+        } else if (!isPoll && (isSpaceLow || position - caughtUpPosition >= BYTES_MIN)) {
             awaitedSlot = executed;
         }
         storedSlot = slot;

@@ -224,8 +224,8 @@ public final class TransferJob implements Job, LogReader.Transfers {
 
     // ---- incoming messages; any thread
 
-    public void onOffer(int from, ControlMessage.SnapshotOffer offer, long lowestUseful) {
-        offer(now -> receiver.onOffer(from, offer, lowestUseful, now));
+    public void onOffer(int from, ControlMessage.SnapshotOffer offer, long lowestUseful, boolean atOnce) {
+        offer(now -> receiver.onOffer(from, offer, lowestUseful, atOnce, now));
     }
 
     public void onChunk(int from, ControlMessage.SnapshotChunk chunk) {
@@ -269,7 +269,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
         }
     }
 
-    /** Handles a witness's request for a snapshot that covers a slot. */
+    /** Handles the request of a witness or a lagging member for a snapshot that covers a slot. */
     public void onWanted(int from, long fromSlot) {
         offer(now -> sender.onWanted(from, fromSlot));
     }

@@ -4,6 +4,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Replay;
+import dev.multipaxos.runtime.journal.JournalGrowth;
 import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.util.SkippingVisitor;
@@ -27,7 +28,7 @@ final class JournalAtStart implements SkippingVisitor {
     private final boolean restored;
     private final StoreCheck store;
     private final JournalMetadata journalMetadata = new JournalMetadata();
-    private long bytes; // the size of the records after beginSlot
+    private final JournalGrowth growth = new JournalGrowth();
     private long damagedUpTo = -1;
     private @Nullable RestartPoint restartPoint;
     // Whether the journal shows that this node has voted, or has lost records that might be votes. A node is allowed to
@@ -79,6 +80,11 @@ final class JournalAtStart implements SkippingVisitor {
     }
 
     @Override
+    public void at(long position) {
+        growth.at(position);
+    }
+
+    @Override
     public void damaged(int group, long slotFrom, long slotTo, long promisedRound, int promisedNode) {
         Ballot promised = promisedRound == 0 ? Ballot.ZERO : new Ballot(promisedRound, promisedNode);
         store.damaged();
@@ -92,9 +98,8 @@ final class JournalAtStart implements SkippingVisitor {
     @Override
     public void record(int group, int kind, long slotFrom, long slotTo, Bytes body)
             throws WireException, StorageException {
-        if (slotTo > beginSlot) {
-            bytes += body.length();
-        }
+        // A state machine with a store starts at the end of the journal, however long ago the last trim was.
+        growth.add(body.length(), slotTo > (store.hasStore() ? store.trimmedUpTo() : beginSlot));
         if (RecordCodec.isRuntimes(kind)) {
             RuntimeRecord record = RecordCodec.decodeRuntimes(kind, body);
             journalMetadata.note(record);
@@ -131,9 +136,9 @@ final class JournalAtStart implements SkippingVisitor {
         return restartPoint;
     }
 
-    /** {@return the approximate size of the records after the state machine's initial slot} */
+    /** {@return how far the journal has grown since the last snapshot, or since a store last allowed a trim} */
     long bytes() {
-        return bytes;
+        return growth.bytes();
     }
 
     /**

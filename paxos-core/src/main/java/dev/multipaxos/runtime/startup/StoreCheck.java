@@ -229,4 +229,12 @@ final class StoreCheck {
                         + " instead, move the store away and start with an empty one, without RocksStore.importFrom",
                 null);
     }
+
+    boolean hasStore() {
+        return settings.stateMachine() instanceof DurableStateMachine;
+    }
+
+    long trimmedUpTo() {
+        return trimmedUpTo;
+    }
 }

@@ -76,6 +76,7 @@ class StatusTextFormatTest {
                     new StoreStatus("", DiskSpace.PLENTY, false)))
             .storeFullReason("no space")
             .storeBlockers(List.of("a long transaction"))
+            .trimObstacle("a snapshot hangs")
             .connected(List.of(4, 6))
             .roundTrips(Map.of(4, Duration.ofNanos(40), 6, Duration.ofNanos(41)))
             .lags(Map.of(4, Duration.ofNanos(42)))
@@ -143,6 +144,7 @@ class StatusTextFormatTest {
             storeDisk PLENTY 9223372036854775807\s
             storeFullReason no space
             storeBlocker a long transaction
+            trimObstacle a snapshot hangs
             connected 4,6
             roundTripNanos 4 40
             roundTripNanos 6 41

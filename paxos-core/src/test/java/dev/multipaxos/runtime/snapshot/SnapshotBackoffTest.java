@@ -49,7 +49,7 @@ class SnapshotBackoffTest {
 
     private ControlMessage.SnapshotId offer(long slot, int parts) {
         SnapshotStore.Id id = remote.put(slot, new byte[parts * PART]);
-        receiver.onOffer(1, new ControlMessage.SnapshotOffer(TransferJob.named(id)), slot, now);
+        receiver.onOffer(1, new ControlMessage.SnapshotOffer(TransferJob.named(id)), slot, false, now);
         return TransferJob.named(id);
     }
 

@@ -26,7 +26,7 @@ class SnapshotReceiverTest {
     private final SnapshotReceiver receiver = new SnapshotReceiver(3, 1, store, PART, () -> executed, host, 0);
 
     private void offer(int from, SnapshotStore.Id offered) {
-        receiver.onOffer(from, new ControlMessage.SnapshotOffer(TransferJob.named(offered)), 50, now);
+        receiver.onOffer(from, new ControlMessage.SnapshotOffer(TransferJob.named(offered)), 50, false, now);
     }
 
     private void part(int from, long offset, byte[] bytes) {

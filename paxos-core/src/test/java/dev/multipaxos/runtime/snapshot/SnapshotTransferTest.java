@@ -143,7 +143,7 @@ class SnapshotTransferTest {
     private void deliver(SentMessage sentMessage) {
         SnapshotSender sender = senders[sentMessage.to()];
         if (sentMessage.controlMessage() instanceof ControlMessage.SnapshotOffer offer) {
-            receiver.onOffer(sentMessage.from(), offer, executed + 1, now);
+            receiver.onOffer(sentMessage.from(), offer, executed + 1, false, now);
         } else if (sentMessage.controlMessage() instanceof ControlMessage.SnapshotChunk chunk) {
             receiver.onChunk(sentMessage.from(), chunk, now);
         } else if (sentMessage.controlMessage() instanceof ControlMessage.SnapshotGone gone) {

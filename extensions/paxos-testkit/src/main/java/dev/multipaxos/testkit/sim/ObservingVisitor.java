@@ -20,6 +20,13 @@ abstract class ObservingVisitor implements SkippingVisitor {
     }
 
     @Override
+    public void at(long position) {
+        if (observed instanceof SkippingVisitor skipping) {
+            skipping.at(position);
+        }
+    }
+
+    @Override
     public boolean allowsSkipping(int group, int kind, Bytes body) throws IOException {
         return observed instanceof SkippingVisitor skipping && skipping.allowsSkipping(group, kind, body);
     }

@@ -8,6 +8,7 @@ import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.Requirement;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.stored.BootstrapConfirmedRecord;
@@ -59,6 +60,7 @@ public final class GroupStorage implements DurableStorage {
     private volatile @Nullable DamageListener listener;
     private int group;
     private volatile String name = "";
+    private volatile String trimObstacle = "";
 
     // The following fields are guarded by this.
     private Ballot promised = Ballot.ZERO; // At least as high as the ballot of any vote.
@@ -328,6 +330,8 @@ public final class GroupStorage implements DurableStorage {
             obsoleteUpTo = upTo;
             bytesSinceTrim = 0;
             isDamaged = false;
+            trimObstacle = "";
+            journal.setNewObsolete(true);
         }
     }
 
@@ -364,7 +368,29 @@ public final class GroupStorage implements DurableStorage {
                     name,
                     journal.storage());
         }
+        if (isDamaged) {
+            trimObstacle = "the log of group " + PeerText.quoted(name) + " is corrupt, and no snapshot replaces it. Let"
+                    + " the consumers of its change feed catch up, or rebuild the replica from the group's other hosts"
+                    + " with move(…) from this host to itself";
+        }
         isDamaged = true;
+    }
+
+    /** Records whether the log is too long to be copied. A running member reports by itself why its log is long. */
+    void setTooLong(boolean isTooLong) {
+        trimObstacle = isTooLong && owner == null
+                ? "group " + PeerText.quoted(name) + " is not running, and the disk has no room to copy its log. Fix the"
+                        + " cause and restart the host, or move the group to another host"
+                : "";
+    }
+
+    /** {@return why the last compaction could not release this group's segments, and the remedy; empty if it could} */
+    String trimObstacle() {
+        return trimObstacle;
+    }
+
+    synchronized boolean hasUntrimmed() {
+        return obsoleteUpTo > trimmedUpTo;
     }
 
     /**

@@ -66,13 +66,12 @@ final class JournalCompaction {
      * Creates an instance after the journal has been replayed.
      *
      * @param onStart runs when a compaction begins
-     * @param foundBytes the number of bytes in the replayed journal that no snapshot covers
      */
-    JournalCompaction(SharedJournal journal, Runnable onStart, long foundBytes, long nowNanos) {
+    JournalCompaction(SharedJournal journal, Runnable onStart, long nowNanos) {
         this.journal = journal;
         this.retention = journal.retention();
         this.onStart = onStart;
-        this.startPosition = journal.position() - foundBytes;
+        this.startPosition = journal.position() - journal.grownBytes();
         this.endedPosition = startPosition;
         this.requestedNanos = nowNanos - URGENT_NANOS;
     }
@@ -145,11 +144,11 @@ final class JournalCompaction {
     private void beginIfDue(long nowNanos) throws StorageException {
         long urgent = 0;
         if (nowNanos - requestedNanos >= URGENT_NANOS) {
-            // While space stays low, wait until the journal has grown by more than the last compaction rewrote.
-            // Compacting sooner would only fill the disk.
+            // While space stays low, wait until the journal has grown by more than the last compaction rewrote, or
+            // a late snapshot has released a log. Compacting sooner would only fill the disk.
             wasSpaceLow &= isSpaceLow();
-            boolean mayMakeRoom =
-                    isSpaceLow() && (!wasSpaceLow || journal.position() - endedPosition > repeatedBytes + STEP_BYTES);
+            boolean hasGrown = journal.position() - endedPosition > repeatedBytes + STEP_BYTES;
+            boolean mayMakeRoom = isSpaceLow() && (!wasSpaceLow || hasGrown || journal.hasNewObsolete());
             urgent = mayMakeRoom ? journal.position() : journal.takeDamage();
         }
         if (journal.takeRolled()) { // A key rotation is finishing, so no older segment may remain.
@@ -188,7 +187,9 @@ final class JournalCompaction {
     /** Starts to copy a group's log, if that is needed. A long log is not copied if the disk is nearly full. */
     private void pass(GroupStorage part) throws StorageException {
         long last = part.pass(urgentBelow > 0);
-        if (last == 0 || part.logBytes() > journal.space().usableBytes() / 2) {
+        boolean isTooLong = last > 0 && part.logBytes() > journal.space().usableBytes() / 2;
+        part.setTooLong(isTooLong);
+        if (last == 0 || isTooLong) {
             restate(part, 0);
         } else {
             copy = new LogRelocation(journal, part, last);
@@ -216,6 +217,7 @@ final class JournalCompaction {
         journal.sync();
         journal.storage().trimGroups(trims, keepBytes());
         trims.forEach(trim -> journal.part(trim.group()).trimmed(trim.upTo()));
+        journal.setNewObsolete(journal.parts().values().stream().anyMatch(GroupStorage::hasUntrimmed));
         trims.clear();
         isInProgress = false;
         endedPosition = journal.position();

@@ -17,6 +17,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +48,8 @@ public final class SharedJournal {
     private @Nullable Meters meters;
     private boolean unsynced;
     private boolean hasRolled;
+    private long grownBytes;
+    private volatile boolean hasNewObsolete; // Whether a group has released slots since the last compaction ended.
     private volatile long position;
     private volatile boolean isBackedUp;
     private final Retention retention;
@@ -89,7 +92,13 @@ public final class SharedJournal {
         SharedReplay replay = new SharedReplay(this, catalog, memoryBytes);
         storage.replay(replay);
         position = storage.durablePosition();
+        grownBytes = replay.grownBytes();
         replay.finish();
+    }
+
+    /** {@return how far the journal had grown since the last compaction when it was replayed} */
+    long grownBytes() {
+        return grownBytes;
     }
 
     /** Reports the fsyncs to the given meters. Call this before the storage thread starts. */
@@ -121,6 +130,19 @@ public final class SharedJournal {
 
     public DiskSpace space() {
         return storage.space();
+    }
+
+    /** {@return why groups keep the journal from being trimmed although their members report nothing} */
+    public Stream<String> trimObstacles() {
+        return parts.values().stream().map(GroupStorage::trimObstacle);
+    }
+
+    boolean hasNewObsolete() {
+        return hasNewObsolete;
+    }
+
+    void setNewObsolete(boolean has) {
+        hasNewObsolete = has;
     }
 
     Map<Integer, GroupStorage> parts() {

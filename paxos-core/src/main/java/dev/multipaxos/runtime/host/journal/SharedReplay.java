@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.host.journal;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
+import dev.multipaxos.runtime.journal.JournalGrowth;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.DurableStorage.GroupTrim;
 import dev.multipaxos.spi.StorageException;
@@ -25,6 +26,7 @@ final class SharedReplay implements SkippingVisitor {
     private final DurableStorage.RecordVisitor catalog;
     private final long heldBytesMax;
     private final Set<Integer> gone = new TreeSet<>();
+    private final JournalGrowth growth = new JournalGrowth();
     private long heldBytes;
     private boolean isDamaged;
 
@@ -64,12 +66,24 @@ final class SharedReplay implements SkippingVisitor {
     }
 
     @Override
+    public void at(long position) {
+        growth.at(position);
+    }
+
+    /** {@return how far the journal has grown since the oldest record that no compaction has trimmed} */
+    long grownBytes() {
+        return growth.bytes();
+    }
+
+    @Override
     public void record(int number, int kind, long slotFrom, long slotTo, Bytes body) throws IOException {
         if (number == BootstrapConfig.CATALOG) {
+            growth.add(body.length(), slotTo > 0 && slotTo > trimmedUpTo(number));
             catalog.record(number, kind, slotFrom, slotTo, body);
             return;
         }
         GroupStorage part = part(number);
+        growth.add(body.length(), part != null && slotTo > part.trimmedUpTo(number));
         if (part != null) {
             heldBytes += part.found(kind, slotTo, body);
         }

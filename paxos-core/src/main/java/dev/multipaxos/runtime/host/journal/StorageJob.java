@@ -41,10 +41,7 @@ public final class StorageJob implements Job {
         this.journal = journal;
         this.writers = writers;
         this.time = time;
-        long foundBytes = journal.parts().values().stream()
-                .mapToLong(GroupStorage::logBytes)
-                .sum();
-        this.compaction = new JournalCompaction(journal, onCompaction, foundBytes, time.nanoTime());
+        this.compaction = new JournalCompaction(journal, onCompaction, time.nanoTime());
     }
 
     /**

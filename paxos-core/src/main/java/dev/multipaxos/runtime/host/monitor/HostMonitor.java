@@ -50,6 +50,9 @@ public final class HostMonitor {
         /** {@return the problems of the work that this host does for its own groups} */
         List<String> upkeepProblems();
 
+        /** {@return for each group, what keeps the journal from being trimmed; empty if nothing does} */
+        Stream<String> trimObstacles();
+
         /** {@return the number of threads that run the state machines} */
         int applyThreads();
 
@@ -115,6 +118,7 @@ public final class HostMonitor {
         NodeStatusBuilder status = own.toBuilder()
                 .durablePosition(journal.position())
                 .disk(journal.space())
+                .trimObstacle(trimObstacle())
                 .writing(Duration.ofNanos(storage.writingNanos()))
                 .pendingCalls(requests.count())
                 .pendingBytes(requests.bytes())
@@ -129,6 +133,15 @@ public final class HostMonitor {
             status.role(NodeStatus.Role.STOPPED).leader(0).failure(why.cause());
         }
         return status.build();
+    }
+
+    /** Returns one obstacle, so that the size of a status does not depend on the number of groups. */
+    private String trimObstacle() {
+        String ofCatalog = catalog.trimObstacle(journal.position(), journal.space());
+        List<String> all = Stream.of(Stream.of(ofCatalog), source.trimObstacles(), journal.trimObstacles())
+                .flatMap(some -> some.filter(obstacle -> !obstacle.isEmpty()).sorted())
+                .toList();
+        return all.isEmpty() ? "" : all.get(0) + (all.size() == 1 ? "" : " (" + (all.size() - 1) + " more in other groups)");
     }
 
     /**
