@@ -183,9 +183,11 @@ final class Diagnosis {
                     disk.isFull() ? Reason.DISK_FULL : Reason.DISK_LOW,
                     "the disk has only " + disk.usableBytes() + " bytes of free space"
                             + (disk.reason().isEmpty() ? "" : " (" + disk.reason() + ")"),
-                    obstacle.isEmpty()
-                            ? "Free up space or enlarge the volume; the " + noun + " recovers automatically"
-                            : "Remove what keeps the journal from being trimmed; a larger volume only buys time");
+                    "Free up space or enlarge the volume; "
+                            + (obstacle.isEmpty()
+                                    ? "the " + noun + " recovers automatically"
+                                    : "after that the " + noun + " recovers automatically, but fills the disk again"
+                                            + " while its journal cannot be trimmed"));
         }
         if (!obstacle.isEmpty()) {
             int end = obstacle.lastIndexOf(". ");
@@ -216,8 +218,9 @@ final class Diagnosis {
                     "Start the other members if they are down, keep their directories, and wait for the rebuild to"
                             + " finish. "
                             + (store == null
-                                    ? "Check the disk, because a file was corrupted"
-                                    : "Unless you have moved the store away, check its path and the disks"));
+                                    ? "Check the disk, because a file was corrupted or removed"
+                                    : "Unless you have moved the store away, check its path and the disks")
+                            + ". If every member lacks the data, put the files back or restore a backup");
         }
         if (log.executing().compareTo(EXECUTION_MAX) >= 0) {
             add(

@@ -78,7 +78,8 @@ final class HostDiagnosis {
                         groups,
                         "being rebuilt",
                         "Start the group's other hosts if they are down, and keep their directories: this host has no"
-                                + " complete copy until it has fetched one from them");
+                                + " complete copy until it has fetched one from them. If every host lacks the data, put"
+                                + " the files back or restore a backup");
             case GROUPS_LEADERLESS ->
                 problem(
                         groups,

@@ -91,7 +91,7 @@ final class OverdueTrim {
         }
         // A cursor always lags by a few slots, so its own bytes count. On a low disk, a cursor retains nothing.
         for (CursorLag cursor : cursors) {
-            if (!isSpaceLow && !cursor.isOverLimit() && cursor.bytes() >= graceBytes && cursor.retainedBytesMax() > 0) {
+            if (!isSpaceLow && !cursor.isOverLimit() && cursor.bytes() >= graceBytes) {
                 return "cursor " + PeerText.quoted(cursor.name()) + " of the change feed retains " + cursor.bytes()
                         + " bytes of log. Let its consumer catch up, because it loses changes once disk space is low";
             }

@@ -123,8 +123,8 @@ final class Repair {
     }
 
     /**
-     * Records that the snapshot in progress has failed. An attempt that another trigger has started during a pause does
-     * not lengthen the pause.
+     * Records that the snapshot in progress has failed. An ordinary snapshot that another trigger has started during a
+     * pause does not lengthen the pause.
      *
      * @param isAutomatic whether the node takes snapshots by itself; if not, only a repair is retried
      */
@@ -132,7 +132,7 @@ final class Repair {
         repairedSlot = -1;
         due |= running;
         isRetryDue = running || isAutomatic;
-        if (isRetryDue && pause == 0) {
+        if (running || (isAutomatic && pause == 0)) {
             pause = (int) Backoff.delay(PAUSE_CHECKS, PAUSE_CHECKS_MAX, failures);
             failures++;
         }

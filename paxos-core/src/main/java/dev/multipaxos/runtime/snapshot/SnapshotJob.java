@@ -267,8 +267,12 @@ public final class SnapshotJob implements Job {
         }
     }
 
+    /** Reads the snapshot first, because it may have been written long ago, and its fallback is deleted next. */
     private void settleNow(SnapshotStore.Id id) {
-        try {
+        try (SnapshotStore.Reader reader = store.open(id)) {
+            if (reader != null) {
+                SnapshotStore.verify(reader);
+            }
             store.settle(id);
             mailbox.add(new Settled(id));
         } catch (StorageException e) {

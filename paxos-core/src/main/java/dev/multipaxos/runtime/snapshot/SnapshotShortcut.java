@@ -98,6 +98,9 @@ public final class SnapshotShortcut {
 
     /** Asks for a snapshot if the missing log is long. Called periodically. */
     public void requestIfDue(long nowNanos) {
+        if (!offerers.isEmpty() && apply.executedUpTo() > 0) {
+            offerers = Set.of();
+        }
         CatchUp now = ongoing();
         if (now == null || now.hasDeclined || (now.hasAsked && nowNanos - now.askedNanos < REQUEST_INTERVAL_NANOS)) {
             return;

@@ -158,7 +158,7 @@ public final class Snapshots {
         boolean isDue = isLong || isDueForSpace || apply.executedUpTo() >= dueAtSlot;
         if (!taking && (isDue || storePoller.checkPollDue()) && !repair.isRebuilding()) {
             isDueForSpace = false;
-            dueAtSlot = Long.MAX_VALUE;
+            dueAtSlot = apply.executedUpTo() >= dueAtSlot ? Long.MAX_VALUE : dueAtSlot;
             begin();
         } else if (isAutomatic && replayNanos() >= REPLAY_NANOS_MAX) {
             shortenReplay();
@@ -366,9 +366,16 @@ public final class Snapshots {
         }
     }
 
-    /** Handles the loss of the snapshot of this slot. */
+    /** Handles the loss of the snapshot of this slot. An unverified snapshot is replaced, and its fallback is kept. */
     public void onSnapshotDamaged(long slot) {
-        if (repair.onSnapshotDamaged(slot)) {
+        if (slot == view.slot()) {
+            trim.discarded(slot);
+        }
+        boolean isUnverified = slot > trim.snapshotSlot();
+        if (isUnverified) {
+            snapshotVerification.deleted(slot);
+        }
+        if (repair.onSnapshotDamaged(slot) && !isUnverified) {
             snapshotVerification.end();
         }
     }

@@ -69,7 +69,7 @@ class OwnSnapshotsTest {
     }
 
     @Test
-    void a_failed_snapshot_trims_no_log_and_is_not_retried_immediately() throws Exception {
+    void a_failed_snapshot_trims_no_log_and_is_retried_after_a_pause() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW);
         node.executeUpTo(5);
         store.full = true;
@@ -77,11 +77,11 @@ class OwnSnapshotsTest {
         node.work();
         assertThat(answer).isCompletedExceptionally();
         store.full = false;
-        for (int i = 0; i < 60; i++) {
+        for (int i = 0; i < 50; i++) {
             node.sweep();
         }
         assertThat(node.trims).isEmpty();
-        node.grow(1_000);
+        node.sweep();
         assertThat(node.trimmedUpTo()).isEqualTo(5);
     }
 

@@ -97,6 +97,26 @@ class SnapshotVerificationTest {
     }
 
     @Test
+    void a_lost_unverified_snapshot_is_replaced_and_its_fallback_is_kept() throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
+        node.snapshotAt(5);
+        node.snapshots().onSnapshotDamaged(5);
+        node.sweep();
+        assertThat(node.taken).containsExactly(5L, 5L);
+        assertThat(node.trimmedUpTo()).isZero();
+    }
+
+    @Test
+    void a_corrupt_snapshot_is_not_promoted() throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
+        node.snapshotAt(5);
+        store.contents.put(store.ids.get(5L), new byte[1]);
+        node.snapshots().onDiskSpace(true);
+        node.sweep();
+        assertThat(node.trimmedUpTo()).isZero();
+    }
+
+    @Test
     void after_a_failed_restore_the_log_is_kept_even_if_disk_space_is_low() throws Exception {
         store.dismissed = true;
         store.restoreFailed = true;

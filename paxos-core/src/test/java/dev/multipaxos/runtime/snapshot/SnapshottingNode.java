@@ -43,6 +43,7 @@ import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.peer.ControlMessage;
 import java.io.InputStream;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -65,8 +66,22 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
     /** The arguments of a trim call to the storage. */
     record Trim(long upTo, long keepBytes) {}
 
+    private static final class StoppedClock implements TimeSource {
+        @Override
+        public long nanoTime() {
+            return 0;
+        }
+
+        @Override
+        public long currentTimeMillis() {
+            return 1_700_000_000_000L;
+        }
+    }
+
     /** A stateless state machine. */
     static class Stateless implements StateMachine<Bytes, Bytes> {
+        private Runnable whileCapturing = () -> {};
+
         @Override
         public Bytes apply(Context at, Bytes command) {
             return Bytes.EMPTY;
@@ -74,6 +89,7 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
 
         @Override
         public Snapshot snapshot() {
+            whileCapturing.run();
             return out -> {};
         }
 
@@ -88,6 +104,11 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
     final SnapshotJob job;
     long needed = Long.MAX_VALUE; // The lowest slot that a snapshot receiver will need after its snapshot.
 
+    Duration slotTime = Duration.ZERO;
+    Duration captureTime = Duration.ZERO;
+    boolean isWriteStuck;
+
+    private long nowNanos;
     private final Mailbox<SnapshottingNode> mailbox = new Mailbox<>(100);
     private final Applier apply;
     private final JournalJob journal;
@@ -118,18 +139,25 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
             StateMachine<Bytes, Bytes> state) {
         Meters meters = new Meters(1, TimeSource.SYSTEM);
         Mailbox<CallEvents> calls = new Mailbox<>(100);
+        if (state instanceof Stateless stateless) {
+            stateless.whileCapturing = () -> nowNanos += captureTime.toNanos();
+        }
         Execution<Bytes, Bytes> execution =
                 new Execution<>(state, Codec.bytes(), Codec.bytes(), new Sessions(SessionRules.STANDARD));
         apply = new Applier(
-                execution,
+                (slot, value, sink) -> {
+                    execution.execute(slot, value, sink);
+                    nowNanos += slotTime.toNanos();
+                },
                 new SnapshotRestorer(store, HeapSnapshots.FOUNDING, execution),
                 initialSnapshotState.snapshot().slot(),
                 new CallOutcomes(
                         new ProposalOutcomes(new ClientSession<>(SessionRules.STANDARD.window()), calls),
                         new ClientOutcomes(1_000, calls)),
                 mailbox,
-                meters);
-        job = new SnapshotJob(1, HeapSnapshots.FOUNDING, store, mailbox, TimeSource.SYSTEM, meters);
+                meters,
+                () -> nowNanos);
+        job = new SnapshotJob(1, HeapSnapshots.FOUNDING, store, mailbox, new StoppedClock(), meters);
         JournalWriter writer = new JournalWriter(storage(), 1, journalMetadata, new Mailbox<JournalEvents>(100));
         journal = JournalHost.onThread(writer, () -> {});
         JournalTrim trim = new JournalTrim(
@@ -155,6 +183,15 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
 
     private long lowestNeeded(long from) {
         return needed >= from ? needed : Long.MAX_VALUE;
+    }
+
+    long position() {
+        return position;
+    }
+
+    /** Pretends that the replay at startup took this long. */
+    void replayed(Duration time) {
+        apply.begin(0, time.toNanos());
     }
 
     long trimmedUpTo() {
@@ -210,7 +247,9 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
         do {
             assertThat(++turns).as("the node becomes idle").isLessThan(10);
             runApplier();
-            job.writeNext();
+            if (!isWriteStuck) {
+                job.writeNext();
+            }
             mail = mailbox.drain();
             mail.forEach(letter -> letter.deliverTo(this));
         } while (!mail.isEmpty());

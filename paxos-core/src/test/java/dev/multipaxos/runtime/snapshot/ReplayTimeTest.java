@@ -1,0 +1,56 @@
+package dev.multipaxos.runtime.snapshot;
+
+import static dev.multipaxos.runtime.snapshot.SnapshottingNode.NEW;
+import static dev.multipaxos.runtime.snapshot.SnapshottingNode.RETENTION;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Retention;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+/** Tests the snapshots that bound the time of a replay. Each slot takes one second to execute. */
+class ReplayTimeTest {
+
+    private static SnapshottingNode node(Retention retention) {
+        SnapshottingNode node = new SnapshottingNode(new SnapshotsInMemory(), retention, NEW);
+        node.slotTime = Duration.ofSeconds(1);
+        return node;
+    }
+
+    private static void executeUpTo(SnapshottingNode node, long last) throws Exception {
+        for (long slot = 1; slot <= last; slot++) {
+            node.executeUpTo(slot);
+            node.sweep();
+        }
+    }
+
+    @Test
+    void a_snapshot_is_taken_after_each_five_seconds_of_apply_time() throws Exception {
+        SnapshottingNode node = node(RETENTION);
+        executeUpTo(node, 17);
+        assertThat(node.taken).containsExactly(5L, 10L, 15L);
+    }
+
+    @Test
+    void slow_snapshots_take_less_than_a_tenth_of_the_apply_time() throws Exception {
+        SnapshottingNode node = node(RETENTION);
+        node.captureTime = Duration.ofSeconds(2);
+        executeUpTo(node, 50);
+        assertThat(node.taken).containsExactly(5L, 26L, 47L);
+    }
+
+    @Test
+    void the_replay_at_startup_counts() throws Exception {
+        SnapshottingNode node = node(RETENTION);
+        node.replayed(Duration.ofSeconds(3));
+        executeUpTo(node, 4);
+        assertThat(node.taken).containsExactly(2L);
+    }
+
+    @Test
+    void a_node_without_automatic_snapshots_takes_none() throws Exception {
+        SnapshottingNode node = node(RETENTION.withSnapshotEveryBytes(0));
+        executeUpTo(node, 20);
+        assertThat(node.taken).isEmpty();
+    }
+}
