@@ -123,7 +123,7 @@ public final class RecoveryTimes {
     private static List<String> freeAddresses() throws IOException {
         List<ServerSocket> sockets = new ArrayList<>();
         while (sockets.size() < 4) {
-            sockets.add(new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1")));
+            sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
         }
         for (ServerSocket socket : sockets) {
             socket.close();

@@ -62,10 +62,11 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
         Restored restored = tryOut(id, () -> true);
         if (restored.unreadBytes() > 0) {
             dismiss(id, false);
-            throw new IllegalStateException("`restore` has not read the last " + restored.unreadBytes() + " of the "
-                    + id.bytes() + " bytes of another member's snapshot of slot " + id.slot()
-                    + ", so the state may be incomplete. Start the node again with a new state machine: it then"
-                    + " catches up from the log instead. To prevent this, make `restore` read to the end of the stream");
+            throw new IllegalStateException(
+                    "`restore` has not read the last " + restored.unreadBytes() + " of the "
+                            + id.bytes() + " bytes of another member's snapshot of slot " + id.slot()
+                            + ", so the state may be incomplete. Start the node again with a new state machine: it then"
+                            + " catches up from the log instead. To prevent this, make `restore` read to the end of the stream");
         }
         settle(id);
         return restored;

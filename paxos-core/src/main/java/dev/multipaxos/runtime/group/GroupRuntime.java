@@ -552,7 +552,8 @@ public final class GroupRuntime<C, R> {
                 .durablePosition(assembly.storage().writer().position())
                 .disk(assembly.storage().writer().space())
                 .trimObstacle(trimObstacle(
-                        assembly.storage().writer().position(), assembly.storage().writer().space()))
+                        assembly.storage().writer().position(),
+                        assembly.storage().writer().space()))
                 .writing(Duration.ofNanos(assembly.storage().writingNanos()))
                 .readsPastCache(settings.storage().readsPastCache())
                 .pendingCalls(requestBudget.count())
@@ -599,7 +600,9 @@ public final class GroupRuntime<C, R> {
     public String trimObstacle(long position, DiskSpace space) {
         return ending.get() != null
                 ? ""
-                : assembly.snapshots().trimObstacle(position, space, assembly.execution().metadata().lags());
+                : assembly.snapshots()
+                        .trimObstacle(
+                                position, space, assembly.execution().metadata().lags());
     }
 
     private String joining() {

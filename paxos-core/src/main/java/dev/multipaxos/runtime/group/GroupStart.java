@@ -104,7 +104,15 @@ public final class GroupStart {
             RecoveredState recovered = new StorageRecovery(settings, start, execution, replay, progress.executed())
                     .recover(identity, time);
             GroupContext context = new GroupContext(
-                    settings, environment, wiring, recovered.identity(), execution, mailbox, time, new TurnClock(time), replay.nanos());
+                    settings,
+                    environment,
+                    wiring,
+                    recovered.identity(),
+                    execution,
+                    mailbox,
+                    time,
+                    new TurnClock(time),
+                    replay.nanos());
             return new GroupRuntime<>(
                     settings, environment, time, status -> new GroupAssembly(context, start, recovered, slots, status));
         } catch (Throwable failure) {

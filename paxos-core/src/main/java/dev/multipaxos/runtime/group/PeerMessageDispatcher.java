@@ -305,16 +305,9 @@ final class PeerMessageDispatcher implements PeerFrames {
             parts.transfers().onChunk(from, chunk);
         } else if (controlMessage instanceof ControlMessage.SnapshotGone gone) {
             parts.transfers().onGone(from, gone);
-        } else if (controlMessage instanceof ControlMessage.SnapshotWanted wanted) {
-            onSnapshotWanted(from, wanted.fromSlot());
-        }
-    }
-
-    private void onSnapshotWanted(int from, long fromSlot) {
-        if (parts.apply().isDurable()) {
-            parts.transfers().onMissing(from, fromSlot); // This node takes no snapshots by itself.
-        } else if (!parts.snapshots().distrustsRestore() || parts.network().isWitness(from)) {
-            parts.transfers().onWanted(from, fromSlot);
+        } else if (controlMessage instanceof ControlMessage.SnapshotWanted wanted
+                && (!parts.snapshots().distrustsRestore() || parts.network().isWitness(from))) {
+            parts.transfers().onWanted(from, wanted.fromSlot());
         }
     }
 

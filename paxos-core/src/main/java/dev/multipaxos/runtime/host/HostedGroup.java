@@ -235,7 +235,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     /** {@return what in this group keeps the journal from being trimmed; empty if nothing} Any thread may call this. */
     String trimObstacle(DiskSpace space) {
         Open<S, C, R> now = open;
-        String obstacle = now == null ? "" : now.node().trimObstacle(host.journal().position(), space);
+        String obstacle =
+                now == null ? "" : now.node().trimObstacle(host.journal().position(), space);
         return obstacle.isEmpty() ? "" : "in group " + PeerText.quoted(entry.name()) + ", " + obstacle;
     }
 

@@ -118,7 +118,7 @@ public final class SnapshotShortcut {
     }
 
     /** {@return whether the missing slots up to this one have more bytes, or take longer to apply} */
-    private boolean exceeds(CatchUp now, long slot, double bytes, double nanos) {
+    private boolean exceeds(CatchUp now, long slot, long bytes, long nanos) {
         long executed = apply.finishedUpTo();
         double slots = (double) (slot - executed);
         long sampleNanos = apply.applyNanos() - now.startApplyNanos;
@@ -135,8 +135,9 @@ public final class SnapshotShortcut {
         CatchUp now = ongoing();
         if (now != null && now.asked == from) {
             now.asked = 0;
-            double transferNanos = 1e9 * id.bytes() / snapshots.retention().transferBytesPerSecond();
-            if (!exceeds(now, id.slot(), (double) id.bytes(), transferNanos)) {
+            long transferNanos =
+                    (long) (1e9 * id.bytes() / snapshots.retention().transferBytesPerSecond());
+            if (!exceeds(now, id.slot(), id.bytes(), transferNanos)) {
                 now.hasDeclined = true;
                 return Offer.DECLINE;
             }

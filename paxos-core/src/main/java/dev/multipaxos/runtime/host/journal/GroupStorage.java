@@ -379,7 +379,8 @@ public final class GroupStorage implements DurableStorage {
     /** Records whether the log is too long to be copied. A running member reports by itself why its log is long. */
     void setTooLong(boolean isTooLong) {
         trimObstacle = isTooLong && owner == null
-                ? "group " + PeerText.quoted(name) + " is not running, and the disk has no room to copy its log. Fix the"
+                ? "group " + PeerText.quoted(name)
+                        + " is not running, and the disk has no room to copy its log. Fix the"
                         + " cause and restart the host, or move the group to another host"
                 : "";
     }

@@ -141,7 +141,9 @@ public final class HostMonitor {
         List<String> all = Stream.of(Stream.of(ofCatalog), source.trimObstacles(), journal.trimObstacles())
                 .flatMap(some -> some.filter(obstacle -> !obstacle.isEmpty()).sorted())
                 .toList();
-        return all.isEmpty() ? "" : all.get(0) + (all.size() == 1 ? "" : " (" + (all.size() - 1) + " more in other groups)");
+        return all.isEmpty()
+                ? ""
+                : all.get(0) + (all.size() == 1 ? "" : " (" + (all.size() - 1) + " more in other groups)");
     }
 
     /**
