@@ -17,9 +17,12 @@ import dev.multipaxos.storage.io.StorageErrors;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,8 +35,8 @@ import org.slf4j.LoggerFactory;
  * fallback in case the newer snapshot turns out to be corrupt.
  *
  * <p>A snapshot that is known to be corrupt is never returned as the latest, and is deleted when the next snapshot is
- * committed. An unreadable snapshot is not returned as the latest until it can be read again. A snapshot from another
- * cluster or from a later library version is never deleted.
+ * committed. A missing file counts as corrupt. An unreadable snapshot is not returned as the latest until it can be
+ * read again. A snapshot from another cluster or from a later library version is never deleted.
  *
  * <p>The file name records the state of a snapshot. A snapshot is unverified until a state machine has been restored
  * from it. The snapshot is then promoted, and replaces the journal up to its slot. If the verification does not
@@ -55,6 +58,8 @@ public final class FileSnapshots implements SnapshotStore {
     static final class Stored {
         volatile SnapshotName name; // Only the kind changes.
         private @Nullable Id id; // Set once the header and the trailer have been read.
+        private long fileBytes; // The size of the file when the id was set.
+        private boolean isReported; // Whether the watcher knows that the snapshot is lost.
         private @Nullable StorageException problem; // Why the snapshot is unusable, if it is.
         private @Nullable StorageException unread; // The error of the last read attempt, if that failed.
         private long unreadChunk; // The number of the unreadable chunk, or NO_CHUNK.
@@ -75,10 +80,11 @@ public final class FileSnapshots implements SnapshotStore {
     private final List<Stored> all = new ArrayList<>(); // For equal slots, the later element is newer.
     private final Set<SnapshotWriter> writers = new LinkedHashSet<>();
     private final Set<SnapshotReader> readers = new LinkedHashSet<>();
+    private Consumer<Id> watcher = id -> {};
     private boolean closed;
 
     /**
-     * Lists the snapshots in a locked directory, and deletes unfinished files.
+     * Lists the snapshots in a locked directory, and deletes unfinished files and second copies.
      *
      * @param disk the directory
      * @param cluster the cluster id
@@ -95,13 +101,17 @@ public final class FileSnapshots implements SnapshotStore {
         this.keys = keys;
         this.random = random;
         this.backgroundDeleter = backgroundDeleter;
+        Map<String, List<SnapshotName>> copies = new LinkedHashMap<>();
         for (String file : disk.list()) {
             SnapshotName name = SnapshotName.parse(file);
             if (name != null) {
-                all.add(new Stored(name));
+                copies.computeIfAbsent(name.unfinishedFile(), same -> new ArrayList<>()).add(name);
             } else if (SnapshotName.isUnfinished(file)) {
                 delete(file);
             }
+        }
+        for (List<SnapshotName> names : copies.values()) {
+            SnapshotCopies.merge(disk, cluster, names).forEach(name -> all.add(new Stored(name)));
         }
     }
 
@@ -159,7 +169,7 @@ public final class FileSnapshots implements SnapshotStore {
     }
 
     /** Renames a durable file to its final name, which makes it a snapshot. */
-    synchronized void publish(SnapshotWriter writer, Id id) throws IOException {
+    synchronized void publish(SnapshotWriter writer, Id id, long fileBytes) throws IOException {
         checkOpen();
         SnapshotName name = writer.name();
         Stored original = writer.original();
@@ -178,6 +188,7 @@ public final class FileSnapshots implements SnapshotStore {
         writers.remove(writer);
         Stored stored = new Stored(name);
         stored.id = id;
+        stored.fileBytes = fileBytes;
         stored.proven = true;
         all.add(stored);
         if (original != null) {
@@ -223,10 +234,12 @@ public final class FileSnapshots implements SnapshotStore {
 
     private synchronized @Nullable Reader openOriginal(Stored stored) throws StorageException {
         checkOpen();
-        Kind kind = stored.name.kind();
-        boolean isInUse = all.contains(stored) && !stored.unwanted && (kind == Kind.COUNTS || kind == Kind.UNVERIFIED);
-        Id id = isInUse ? identify(stored) : null;
+        Id id = all.contains(stored) && isInUse(stored) ? identify(stored) : null;
         return id == null ? null : open(stored, id);
+    }
+
+    private static boolean isInUse(Stored stored) {
+        return !stored.unwanted && (stored.name.kind() == Kind.COUNTS || stored.name.kind() == Kind.UNVERIFIED);
     }
 
     private static void copy(Reader from, Writer to) throws StorageException {
@@ -293,6 +306,7 @@ public final class FileSnapshots implements SnapshotStore {
         try {
             if (!next.equals(stored.name)) {
                 disk.rename(stored.name.file(), next.file());
+                all.removeIf(copy -> copy.name.equals(next)); // The rename has replaced that copy.
                 stored.name = next;
             }
             disk.syncDirectory();
@@ -399,6 +413,7 @@ public final class FileSnapshots implements SnapshotStore {
         String path = disk.describe(stored.name.file());
         try (DiskFile file = disk.open(stored.name.file(), false)) {
             SnapshotLayout layout = layout(stored.name);
+            stored.fileBytes = file.size();
             stored.id = layout.read(file, path);
             if (stored.unreadChunk >= 0) {
                 SnapshotLayout.fill(file, SnapshotLayout.chunkBuffer(), layout.place(stored.unreadChunk), path);
@@ -407,10 +422,8 @@ public final class FileSnapshots implements SnapshotStore {
             stored.unreadChunk = 0;
         } catch (StorageException e) {
             failed(stored, e, stored.unreadChunk);
-        } catch (NoSuchFileException e) {
-            forget(stored); // The file was deleted externally.
         } catch (IOException e) {
-            failed(stored, StorageErrors.failedSnapshot(path, e), stored.unreadChunk);
+            failed(stored, notOpened(path, e), stored.unreadChunk);
         }
     }
 
@@ -431,16 +444,37 @@ public final class FileSnapshots implements SnapshotStore {
         if (stored.id == null && stored.problem == null && stored.unread == null) {
             String path = disk.describe(stored.name.file());
             try (DiskFile file = disk.open(stored.name.file(), false)) {
+                stored.fileBytes = file.size();
                 stored.id = layout(stored.name).read(file, path);
             } catch (StorageException e) {
                 failed(stored, e, NO_CHUNK);
-            } catch (NoSuchFileException e) {
-                forget(stored); // The file was deleted externally.
             } catch (IOException e) {
-                failed(stored, StorageErrors.failedSnapshot(path, e), NO_CHUNK);
+                failed(stored, notOpened(path, e), NO_CHUNK);
             }
+        } else if (stored.id != null && stored.problem == null) {
+            checkSize(stored);
         }
         return stored.problem == null && stored.unread == null ? stored.id : null;
+    }
+
+    /** Detects that another program has removed or shortened a file since it was written or read. */
+    private void checkSize(Stored stored) {
+        String path = disk.describe(stored.name.file());
+        try (DiskFile file = disk.open(stored.name.file(), false)) {
+            if (file.size() != stored.fileBytes) {
+                failed(stored, StorageErrors.damagedSnapshot(path, file.size(), "its size has changed", null), NO_CHUNK);
+            }
+        } catch (NoSuchFileException e) {
+            failed(stored, notOpened(path, e), NO_CHUNK);
+        } catch (IOException e) {
+            LOG.debug("{}: its size is unknown", path, e); // This proves no loss. The next read reports the error.
+        }
+    }
+
+    private static StorageException notOpened(String path, IOException cause) {
+        return cause instanceof NoSuchFileException
+                ? StorageErrors.damagedSnapshot(path, 0, "the file is missing", cause)
+                : StorageErrors.failedSnapshot(path, cause);
     }
 
     /**
@@ -494,11 +528,8 @@ public final class FileSnapshots implements SnapshotStore {
         SnapshotReader reader;
         try {
             reader = new SnapshotReader(this, stored, id, disk.open(stored.name.file(), false));
-        } catch (NoSuchFileException e) {
-            forget(stored); // The file was deleted externally.
-            return null;
         } catch (IOException e) {
-            StorageException failure = StorageErrors.failedSnapshot(path, e);
+            StorageException failure = notOpened(path, e);
             failed(stored, failure, NO_CHUNK);
             throw failure;
         }
@@ -511,6 +542,26 @@ public final class FileSnapshots implements SnapshotStore {
             throw e;
         }
         return reader;
+    }
+
+    /** Sets the receiver of the reports of {@link #checkFiles}. It must not block. */
+    public synchronized void watch(Consumer<Id> lost) {
+        watcher = lost;
+    }
+
+    /**
+     * Compares the size of each snapshot's file with the expected size, without reading the file. A snapshot that was
+     * usable, and is now missing or known to be corrupt, is reported to the watcher once.
+     */
+    public synchronized void checkFiles() {
+        for (Stored stored : all) {
+            Id id = stored.id;
+            boolean isUnchecked = !closed && isInUse(stored) && !stored.isReported;
+            if (id != null && isUnchecked && identify(stored) == null && stored.problem != null) {
+                stored.isReported = true;
+                watcher.accept(id);
+            }
+        }
     }
 
     /** {@return the usable verified snapshots of all groups} */
@@ -592,11 +643,6 @@ public final class FileSnapshots implements SnapshotStore {
         }
         backgroundDeleter.remove(List.of(name.unfinishedFile()));
         return true;
-    }
-
-    private void forget(Stored stored) {
-        all.remove(stored);
-        keys.files().remove(stored.name.unfinishedFile());
     }
 
     private boolean delete(SnapshotName name) {

@@ -113,8 +113,9 @@ final class SnapshotWriter implements SnapshotStore.Writer {
             }
             Writes.all(file, layout.trailer(position, id.checksum()), layout.trailerPlace(position));
             file.sync(true);
+            long fileBytes = file.size();
             file.close();
-            store.publish(this, id);
+            store.publish(this, id, fileBytes);
         } catch (IOException e) {
             throw failed(e);
         }
