@@ -132,14 +132,22 @@ public final class Replay {
     }
 
     /**
-     * {@return all slots whose records were lost, including chosen slots} The journal may be out of date for these
+     * {@return all slots whose last record may be lost, including chosen slots} The journal may be out of date for these
      * slots.
      */
     public SlotRanges lost() {
         return lost;
     }
 
+    /** Notes a record that supersedes any lost record of its slot. */
+    private void replaceLost(long slot) {
+        if (!lost.isEmpty()) {
+            lost = lost.without(slot, slot);
+        }
+    }
+
     private void onAccepted(Record.Accepted vote) {
+        replaceLost(vote.slot());
         if (vote.slot() <= base) {
             // The slot is already chosen. This vote exists because a later leader proposed the chosen value again.
             return;
@@ -154,6 +162,7 @@ public final class Replay {
     }
 
     private void onChosen(Record.Chosen choice) {
+        replaceLost(choice.slot());
         if (choice.slot() > base) {
             unknown = unknown.without(choice.slot());
             entries.put(choice.slot(), new Entry(choice.slot(), Ballot.ZERO, choice.value(), true));

@@ -432,6 +432,32 @@ public interface DurableStorage extends AutoCloseable {
     default void watch(DamageListener listener) {}
 
     /**
+     * Checks that the storage's files still exist, as a storage also does by itself from time to time. The storage
+     * repairs what it can, and reports other losses to the {@link DamageListener} before the method returns. The method
+     * is called under the same rules as {@link #append}, before a member is declared safe to stop. The default
+     * implementation has no effect.
+     *
+     * @throws StorageException if a repair failed; the storage has then failed permanently
+     */
+    default void checkFiles() throws StorageException {}
+
+    /**
+     * Durably records where the journal ends, so that the next {@link #replay} notices if the last records are lost.
+     * The method is called under the same rules as {@link #append}, when the member stops in an orderly way. The
+     * default implementation has no effect.
+     *
+     * @throws StorageException if that failed; the storage has then failed permanently
+     */
+    default void recordEnd() throws StorageException {}
+
+    /**
+     * Declares that the caller will only read, to rescue the state of a lost cluster. {@link #open} and {@link #replay}
+     * then deliver what is left, even if promises are lost, and must not make such a storage usable for a member. The
+     * method is called before {@code open}, and applies until {@link #close}. The default implementation has no effect.
+     */
+    default void salvage() {}
+
+    /**
      * Releases the storage without an fsync. No write or read is accepted afterwards, and a second call has no effect.
      */
     @Override

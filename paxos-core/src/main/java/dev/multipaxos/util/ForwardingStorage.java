@@ -161,6 +161,21 @@ public class ForwardingStorage implements DurableStorage {
     }
 
     @Override
+    public void checkFiles() throws StorageException {
+        delegate.checkFiles();
+    }
+
+    @Override
+    public void recordEnd() throws StorageException {
+        delegate.recordEnd();
+    }
+
+    @Override
+    public void salvage() {
+        delegate.salvage();
+    }
+
+    @Override
     public void watch(DamageListener listener) {
         delegate.watch(listener);
     }

@@ -1,5 +1,6 @@
 package dev.multipaxos.storage;
 
+import dev.multipaxos.storage.journal.DirectoryCheck;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
@@ -78,6 +79,12 @@ public final class FileStorage implements DurableStorage {
     private static final Logger LOG = LoggerFactory.getLogger(FileStorage.class);
     private static final String LOCK = "LOCK";
 
+    /** The time between two checks of the directory. */
+    private static final long CHECK_NANOS = 2_000_000_000L;
+
+    /** A simulated storage has no clock, so it checks the directory once in this many calls of {@link #idle}. */
+    private static final int IDLE_CALLS_PER_CHECK = 4;
+
     private final Disk disk;
     private final @Nullable Executor background; // Null if the storage starts its own threads.
     private final LongSupplier random;
@@ -97,6 +104,10 @@ public final class FileStorage implements DurableStorage {
     private @Nullable Journal journal;
     private @Nullable Trimmer trimmer;
     private @Nullable Scrubber scrubber;
+    private @Nullable DirectoryCheck directoryCheck;
+    private long checkedNanos; // Owned by the storage thread.
+    private int idleCalls; // Owned by the storage thread.
+    private boolean salvages;
     private @Nullable DamageListener listener;
     private @Nullable StorageException failure; // Owned by the storage thread.
     private volatile boolean pastCache; // Set by the replay, and read by any thread.
@@ -310,7 +321,10 @@ public final class FileStorage implements DurableStorage {
                     disk.describe(""),
                     background == null ? FileStorage::runAlone : background);
             StorageDirectory opened = new StorageDirectory(disk, random, options.segmentBytes(), keyring);
-            boolean formatted = opened.open(node, bootstrapRecord);
+            if (salvages) {
+                opened.salvage(node, bootstrapRecord);
+            }
+            boolean formatted = !salvages && opened.open(node, bootstrapRecord);
             BackgroundDeleter made =
                     new BackgroundDeleter(disk, executor("paxos-storage-remove"), keyring.files()::remove);
             backgroundDeleter = made;
@@ -353,13 +367,17 @@ public final class FileStorage implements DurableStorage {
             throw failure;
         }
         StorageDirectory opened = directory;
-        if (opened == null || journal != null) {
+        if (opened == null || reader != null) {
             throw new IllegalStateException(opened == null ? "not opened" : "replayed already");
         }
         try {
             JournalRecovery recovery = new JournalRecovery(opened, index, visitor);
             Journal.End end = recovery.run();
-            index.segments().forEach(segment -> keys.files().addSegment(segment.name, segment.header.keys()));
+            if (end == null) {
+                reader = recovery.newReader();
+                return;
+            }
+            index.segments().stream().filter(segment -> !segment.header.isSubstitute()).forEach(segment -> keys.files().addSegment(segment.name, segment.header.keys()));
             pastCache = recovery.readPastCache();
             gauge.measure();
             SegmentPreallocator made = new SegmentPreallocator(
@@ -374,12 +392,19 @@ public final class FileStorage implements DurableStorage {
             journal = recovered;
             reader = recovery.newReader();
             trimmer = new Trimmer(opened, index, opened(backgroundDeleter), made);
+            if (listener != null) {
+                opened(snapshots).watch(listener::snapshotDamaged);
+            }
             scrubber = new Scrubber(disk, index, opened(snapshots), opened.owner(), listener);
             opened(scrubber).start(options.scrubbing(), recovery.skippedSegments());
+            directoryCheck = new DirectoryCheck(opened, index, recovered, made, opened(snapshots), listener);
+            checkedNanos = System.nanoTime();
             // Mark the replayed records as durable, so that later corruption is not mistaken for a torn write.
             recovered.begin();
             if (opened.manifest().durable() < end.mark()) {
                 opened.replaceManifest(opened.manifest().durableTo(end.mark()));
+            } else if (opened.manifest().bounds() == null && opened.manifest().durable() > 0) {
+                opened.replaceManifest(opened.manifest().durableTo(opened.manifest().durable()));
             }
             opened.diskReserve().ensureMinimum();
             gauge.measure();
@@ -491,6 +516,7 @@ public final class FileStorage implements DurableStorage {
         } catch (IOException | RuntimeException | Error e) {
             throw failed(e, open);
         }
+        checkFilesIfDue();
     }
 
     @Override
@@ -505,6 +531,56 @@ public final class FileStorage implements DurableStorage {
         } catch (IOException | RuntimeException | Error e) {
             throw failed(e, open);
         }
+        idleCalls++;
+        checkFilesIfDue();
+    }
+
+    private void checkFilesIfDue() throws StorageException {
+        if (background == null ? System.nanoTime() - checkedNanos >= CHECK_NANOS : idleCalls >= IDLE_CALLS_PER_CHECK) {
+            checkFiles();
+        }
+    }
+
+    @Override
+    public void checkFiles() throws StorageException {
+        Journal open = working();
+        try {
+            restoreLock();
+            opened(directoryCheck).run();
+        } catch (StorageException e) {
+            failure = e;
+            throw e;
+        } catch (IOException | RuntimeException | Error e) {
+            throw failed(e, open);
+        }
+        checkedNanos = System.nanoTime();
+        idleCalls = 0;
+    }
+
+    /** Locks the directory again if the lock file was deleted, because a lock on a deleted file excludes nobody. */
+    private synchronized void restoreLock() throws StorageException {
+        if (disk.hasLostLock(LOCK)) {
+            LOG.warn("{}: was deleted by another program, and is created again", disk.describe(LOCK));
+            closeQuietly(lock);
+            lock = null;
+            lock();
+        }
+    }
+
+    @Override
+    public void recordEnd() throws StorageException {
+        checkFiles();
+        Journal open = working();
+        try {
+            open.recordEnd();
+        } catch (IOException | RuntimeException | Error e) {
+            throw failed(e, open);
+        }
+    }
+
+    @Override
+    public void salvage() {
+        salvages = true;
     }
 
     @Override
@@ -607,7 +683,7 @@ public final class FileStorage implements DurableStorage {
 
     @Override
     public long appendableBytes() {
-        return recovered().appendableBytes();
+        return salvages ? 0 : recovered().appendableBytes();
     }
 
     private Journal working() throws StorageException {
@@ -639,7 +715,7 @@ public final class FileStorage implements DurableStorage {
 
     @Override
     public long durablePosition() {
-        return recovered().durable();
+        return salvages ? opened(directory).manifest().durable() : recovered().durable();
     }
 
     @Override
@@ -712,6 +788,8 @@ public final class FileStorage implements DurableStorage {
         backgroundDeleter = null;
         snapshots = null;
         scrubber = null;
+        directoryCheck = null;
+        salvages = false;
         segmentPreallocator = null;
         reader = null;
         journal = null;

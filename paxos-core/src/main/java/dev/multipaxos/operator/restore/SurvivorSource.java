@@ -1,5 +1,6 @@
 package dev.multipaxos.operator.restore;
 
+import dev.multipaxos.util.SettlingVisitor;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
@@ -65,6 +66,7 @@ public final class SurvivorSource implements RestoreSource {
     public static SurvivorSource open(DurableStorage storage, SurvivingStores stores) throws IOException {
         BootstrapConfig bootstrapConfig = bootstrapConfigOf(storage);
         int node = storage.node();
+        storage.salvage();
         long storageId = storage.open(node, Objects.requireNonNull(storage.foundingRecord()))
                 .storageId();
         try {
@@ -206,7 +208,7 @@ public final class SurvivorSource implements RestoreSource {
     }
 
     /** Collects the slots that the journal has records for. */
-    private final class Votes implements DurableStorage.RecordVisitor {
+    private final class Votes implements SettlingVisitor {
         private SlotRanges slots = SlotRanges.EMPTY;
         private SlotRanges lost = SlotRanges.EMPTY;
         private long chosenUpTo;
@@ -238,6 +240,7 @@ public final class SurvivorSource implements RestoreSource {
 
         private void note(long slot, Value value) {
             slots = slots.with(slot, slot);
+            lost = lost.without(slot, slot);
             top = Math.max(top, slot);
             stampMillis = value instanceof Value.Batch batch ? Math.max(stampMillis, batch.stampMillis()) : stampMillis;
         }
@@ -249,6 +252,11 @@ public final class SurvivorSource implements RestoreSource {
                 // The lost records may include the last vote in these slots.
                 lost = lost.with(Math.max(1, slotFrom), slotTo);
             }
+        }
+
+        @Override
+        public SlotRanges settled(int of) {
+            return slots.without(0, installed).without(chosenUpTo + 1, Long.MAX_VALUE);
         }
 
         long lastFrom(long base) {

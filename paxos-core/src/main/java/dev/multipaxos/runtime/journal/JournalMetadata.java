@@ -110,6 +110,10 @@ public final class JournalMetadata {
     }
 
     /** {@return the slots whose last record holds the chosen value, unless that record is trimmed or lost} */
+    public SlotRanges chosenSlots() {
+        return chosenSlots(snapshot(), chosenUpTo);
+    }
+
     static SlotRanges chosenSlots(Record.@Nullable Installed snapshot, long chosenUpTo) {
         long covered = snapshot == null ? 0 : snapshot.slot();
         SlotRanges intact = snapshot == null ? SlotRanges.EMPTY : snapshot.intact();

@@ -1,5 +1,7 @@
 package dev.multipaxos.runtime.startup;
 
+import dev.multipaxos.util.SettlingVisitor;
+import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
@@ -18,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Reads the journal at startup. Protocol records are passed to the protocol core. All other records are collected in
  * this class.
  */
-final class JournalAtStart implements SkippingVisitor {
+final class JournalAtStart implements SkippingVisitor, SettlingVisitor {
 
     private final long beginSlot;
     private final boolean needsAll;
@@ -76,6 +78,11 @@ final class JournalAtStart implements SkippingVisitor {
         return RecordCodec.isRuntimes(kind)
                 || !(RecordCodec.decode(kind, body) instanceof Record.Installed snapshot)
                 || snapshot.slot() <= beginSlot;
+    }
+
+    @Override
+    public SlotRanges settled(int group) {
+        return journalMetadata.chosenSlots();
     }
 
     @Override

@@ -48,10 +48,10 @@ final class BootCountScanner {
 
     private long lastIn(long id) throws IOException {
         String name = Segment.name(id);
-        try (DiskFile file = disk.open(name, false)) {
+        try (DiskFile file = Segment.open(disk, name)) {
             SegmentHeader header = SegmentHeader.read(file, disk.describe(name));
             if (header == null || !header.belongsTo(identityFile, id)) {
-                return 0; // Recovery will fail on this segment.
+                return NO_BATCH; // Recovery reports this segment.
             }
             SegmentScan scan = new SegmentScan(disk, new Segment(header), file, chainedCrc);
             long count = NO_BATCH;

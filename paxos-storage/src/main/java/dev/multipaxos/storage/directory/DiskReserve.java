@@ -73,6 +73,16 @@ public final class DiskReserve implements SpareSpace {
         releaseSpace(0);
     }
 
+    /** Notices if another program has deleted or shortened the file, so that the reserve is created again. */
+    public void check() throws IOException {
+        try (DiskFile file = Segment.open(disk, FILE)) {
+            if (file.size() >= size) {
+                return;
+            }
+        }
+        open();
+    }
+
     /** {@return whether the reserve has its full size} Does not block. */
     boolean isFull() {
         return size == wholeBytes;
@@ -166,6 +176,7 @@ public final class DiskReserve implements SpareSpace {
      *     than other segments
      */
     synchronized @Nullable DiskFile become(String name, int bytesMin) throws IOException {
+        check();
         long bytes = Math.min(segmentBytes, size - lackingBytes(manifestBytes()));
         if (bytes < Math.max(bytesMin, Segment.BYTES_MIN)) {
             return null;

@@ -1,5 +1,6 @@
 package dev.multipaxos.storage.directory;
 
+import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.crypto.Encryption;
 import dev.multipaxos.storage.crypto.Keyring;
@@ -41,7 +42,7 @@ final class KeyCheck {
      */
     void run(Collection<String> segments, Collection<String> others, long cluster) throws IOException {
         for (String name : segments) {
-            try (DiskFile file = disk.open(name, false)) {
+            try (DiskFile file = Segment.open(disk, name)) {
                 SegmentHeader header = SegmentHeader.read(file, disk.describe(name));
                 if (header != null) { // A null header is corrupt, and recovery reports it.
                     checkEncrypted(!header.keys().hasClearText(), name);

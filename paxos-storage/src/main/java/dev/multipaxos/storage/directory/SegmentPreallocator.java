@@ -234,6 +234,7 @@ public final class SegmentPreallocator {
      * Otherwise a new file is created.
      */
     public Spare take(int bytesMin) throws IOException {
+        dropLostSpares();
         Spare spare;
         synchronized (this) {
             scheduled = false;
@@ -376,8 +377,29 @@ public final class SegmentPreallocator {
     }
 
     private long size(String name) throws IOException {
-        try (DiskFile file = disk.open(name, false)) {
+        try (DiskFile file = Segment.open(disk, name)) {
             return file.size();
+        }
+    }
+
+    /** Forgets the spares that another program has deleted or shortened. Called by the storage thread. */
+    public void dropLostSpares() {
+        List<Spare> spares;
+        synchronized (this) {
+            spares = List.copyOf(ready);
+        }
+        for (Spare spare : spares) {
+            try {
+                if (size(spare.name()) < spare.bytes()) {
+                    synchronized (this) {
+                        ready.remove(spare);
+                    }
+                    close(spare.file());
+                    StorageDirectory.deleteIfPossible(disk, spare.name());
+                }
+            } catch (IOException e) {
+                LOG.debug("{}: could not be checked", disk.describe(spare.name()), e);
+            }
         }
     }
 

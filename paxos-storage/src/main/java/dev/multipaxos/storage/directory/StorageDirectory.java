@@ -1,5 +1,7 @@
 package dev.multipaxos.storage.directory;
 
+import java.util.Comparator;
+import dev.multipaxos.storage.format.BoundsTracker;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.StorageException.Code;
@@ -48,6 +50,8 @@ public final class StorageDirectory {
     public static final String OMITTED = "it holds records but " + Manifest.FILE + " does not list it, so "
             + Manifest.FILE + " is an old copy or this file is from another directory";
 
+    private static final String REWRITTEN = "{}: was deleted or changed by another program, and is written again";
+
     private static final Logger LOG = LoggerFactory.getLogger(StorageDirectory.class);
 
     private final Disk disk;
@@ -55,6 +59,8 @@ public final class StorageDirectory {
     private final int segmentBytes;
     private final DiskReserve diskReserve;
     private final Keyring keyring;
+    private final BoundsTracker bounds = new BoundsTracker();
+    private boolean isSalvaged;
     private @Nullable IdentityFile identityFile;
     private volatile @Nullable Manifest manifest; // Replaced by the storage thread.
 
@@ -76,6 +82,16 @@ public final class StorageDirectory {
 
     public Keyring keyring() {
         return keyring;
+    }
+
+    /** {@return the bounds for the next manifest} Each durable batch and each segment must be added to them. */
+    public BoundsTracker bounds() {
+        return bounds;
+    }
+
+    /** {@return whether the directory was opened with {@link #salvage}} */
+    public boolean isSalvaged() {
+        return isSalvaged;
     }
 
     public IdentityFile owner() {
@@ -158,8 +174,54 @@ public final class StorageDirectory {
                     disk.describe(IdentityFile.FILE));
             write(found);
         }
-        replaceManifest(listed.booted(boots + 1));
+        write(listed.booted(boots + 1));
         return formatted;
+    }
+
+    /**
+     * Opens the locked directory only to read what is left of its journal, and writes nothing. The segments are found
+     * by their headers, so the manifest may be lost or stale.
+     */
+    public void salvage(int node, Bytes bootstrapRecord) throws IOException {
+        keyring.choose();
+        IdentityFile found = IdentityFile.decode(identityFile(disk, IdentityFile.FORMAT).read());
+        checkOwner(found, node, bootstrapRecord);
+        Manifest listed = Manifest.first(found.storageId(), 0);
+        try {
+            listed = readManifest();
+        } catch (NoSuchFileException | StorageException e) {
+            if (e instanceof StorageException named && named.code() != Code.DAMAGED) {
+                throw e;
+            }
+            LOG.warn("{}: is lost, so the segments are ordered by their headers", disk.describe(Manifest.FILE));
+        }
+        List<String> names = disk.list();
+        finishCopies(names, listed);
+        List<SegmentHeader> left = new ArrayList<>();
+        for (String name : disk.list()) {
+            SegmentHeader header = Segment.isName(name) ? header(disk, name) : null;
+            if (header != null
+                    && header.belongsTo(found, header.segment())
+                    && Segment.name(header.segment()).equals(name)
+                    && header.logicalStart() >= listed.start()
+                    && hasRecords(disk, name)) {
+                left.add(header);
+            }
+        }
+        // If recovery has copied all records of a segment, the copy begins at the same position.
+        List<Long> ids = left.stream()
+                .filter(header -> left.stream()
+                        .noneMatch(next -> next.previousSegment() == header.segment()
+                                && next.logicalStart() == header.logicalStart()))
+                .sorted(Comparator.comparingLong(SegmentHeader::logicalStart))
+                .map(SegmentHeader::segment)
+                .toList();
+        Manifest salvaged = new Manifest(
+                0, found.storageId(), Integer.MAX_VALUE, listed.durable(), ids, listed.start(), listed.trims());
+        new KeyCheck(disk, keyring).run(salvaged.names(), names, found.cluster());
+        identityFile = found;
+        manifest = salvaged;
+        isSalvaged = true;
     }
 
     /** {@return the identity of a directory, without opening the storage; null if the directory is not formatted} */
@@ -197,8 +259,56 @@ public final class StorageDirectory {
         identityFile(disk, next.format()).write(next.encode(), diskReserve);
     }
 
-    /** Durably replaces the manifest, even on a full disk. */
+    /** Durably replaces the manifest and adds the current bounds to it, even on a full disk. */
     public void replaceManifest(Manifest next) throws IOException {
+        write(next.bounded(bounds.of(next, 0, 0)));
+    }
+
+    /** Durably records that the journal ends at a position, with the given batch and CRC. */
+    public void recordEnd(long position, long lastBatch, int lastCrc) throws IOException {
+        Manifest next = manifest().durableTo(position);
+        write(next.bounded(bounds.of(next, lastBatch, lastCrc)));
+    }
+
+    /**
+     * Rewrites the identity file and the manifest from memory if they are missing, corrupt or stale.
+     *
+     * @throws StorageException if another process has opened the directory
+     */
+    public void restoreMetadata() throws IOException {
+        RedundantFile.Content listed = null;
+        RedundantFile.Content identity = null;
+        try {
+            listed = readIfIntact(manifestFile());
+            identity = readIfIntact(identityFile(disk, IdentityFile.FORMAT));
+        } catch (IOException e) {
+            LOG.debug("{}: the metadata files could not be checked", path(), e); // The next check tries again.
+            return;
+        }
+        Manifest found = listed == null ? null : Manifest.decode(listed);
+        if (found != null && (found.storageId() != owner().storageId() || found.bootCount() > manifest().bootCount())) {
+            throw StorageErrors.takenOver(path());
+        }
+        if (!manifest().equals(found)) {
+            LOG.warn(REWRITTEN, disk.describe(Manifest.FILE));
+            write(manifest());
+        }
+        if (identity == null || !identity.payload().equals(owner().encode())) {
+            LOG.warn(REWRITTEN, disk.describe(IdentityFile.FILE));
+            write(owner());
+        }
+    }
+
+    private static RedundantFile.@Nullable Content readIfIntact(RedundantFile file) throws IOException {
+        try {
+            RedundantFile.Content content = file.read();
+            return content.whole() ? content : null;
+        } catch (NoSuchFileException | StorageException e) {
+            return null;
+        }
+    }
+
+    private void write(Manifest next) throws IOException {
         manifestFile().write(next.encode(), diskReserve);
         manifest = next;
     }
@@ -292,8 +402,9 @@ public final class StorageDirectory {
     private boolean checkSegments(List<String> names, Manifest listed, IdentityFile found) throws IOException {
         Set<String> there = new HashSet<>(names);
         Set<String> expected = listed.names();
-        for (String name : expected) {
-            if (!there.contains(name) && !there.contains(TailCopy.unfinished(name))) {
+        for (int i = 0; i < listed.segments().size(); i++) {
+            String name = Segment.name(listed.segments().get(i));
+            if (!there.contains(name) && !there.contains(TailCopy.unfinished(name)) && !listed.covers(i)) {
                 throw StorageErrors.missing(disk.describe(name), "it is a part of the journal");
             }
         }
@@ -331,7 +442,7 @@ public final class StorageDirectory {
      */
     private void finishCopies(List<String> names, Manifest listed) throws IOException {
         for (String name : listed.names()) {
-            if (!names.contains(name)) {
+            if (!names.contains(name) && names.contains(TailCopy.unfinished(name))) {
                 disk.rename(TailCopy.unfinished(name), name);
                 disk.syncDirectory();
             }
@@ -366,7 +477,7 @@ public final class StorageDirectory {
     }
 
     private static @Nullable SegmentHeader header(Disk disk, String name) throws IOException {
-        try (DiskFile file = disk.open(name, false)) {
+        try (DiskFile file = Segment.open(disk, name)) {
             return SegmentHeader.read(file, disk.describe(name));
         }
     }
@@ -388,16 +499,18 @@ public final class StorageDirectory {
      *
      * @return whether the file no longer exists
      */
-    static boolean deleteIfPossible(Disk disk, String name) {
+    public static boolean deleteIfPossible(Disk disk, String name) {
         try {
             disk.delete(name);
+            return true;
+        } catch (NoSuchFileException e) {
             return true;
         } catch (IOException e) {
             LOG.warn(
                     "{}: cannot be deleted, though it is not needed; the next start tries again",
                     disk.describe(name),
                     e);
-            return e instanceof NoSuchFileException;
+            return false;
         }
     }
 

@@ -108,6 +108,7 @@ public final class TailCopy {
             file.sync(true);
         }
         disk.syncDirectory();
+        directory.bounds().add(copy.header);
         directory.replaceManifest(directory.manifest().with(id, old.position(to)));
         disk.rename(name, copy.name);
         disk.syncDirectory();

@@ -124,6 +124,16 @@ public interface Disk {
     boolean isLocked(String name) throws IOException;
 
     /**
+     * Checks whether the lock file of a locked directory was deleted.
+     *
+     * @param name the lock file
+     * @return true only if the file is known to be missing
+     */
+    default boolean hasLostLock(String name) {
+        return false;
+    }
+
+    /**
      * Returns the free space. This is a system call, so do not call it for each record.
      *
      * @return the number of bytes that this process can still write in the directory, as reported by the file system (a

@@ -239,6 +239,11 @@ public final class FileSystemDisk implements Disk {
         return false;
     }
 
+    @Override
+    public boolean hasLostLock(String name) {
+        return Files.isDirectory(directory) && Files.notExists(directory.resolve(name));
+    }
+
     private static void release(String mark, FileChannel channel) throws IOException {
         try {
             channel.close();

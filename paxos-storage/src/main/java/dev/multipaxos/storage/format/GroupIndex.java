@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The part of {@link SlotIndex} for one group. For each block (about 64 KiB of the journal), it holds the range of the
  * group's slots in that block. It also knows which of the group's records are in each segment, because a segment can be
- * deleted only when all of them are obsolete. Block and segment numbers only increase. Guarded by the lock of the
+ * deleted only when all of them are obsolete. The oldest block always has the number 0. Guarded by the lock of the
  * {@link SlotIndex}.
  */
 final class GroupIndex {
@@ -120,14 +120,16 @@ final class GroupIndex {
     }
 
     /**
-     * Drops the entries before the given block, which must be the first block of the given segment.
+     * Drops the entries before the given block, which must be the first block of the given segment and becomes block 0.
      *
      * @return whether any entries remain
      */
     boolean dropBefore(int firstBlock, int firstSegment) {
         int gone = lowerBound(block, count, firstBlock);
         count -= gone;
-        System.arraycopy(block, gone, block, 0, count);
+        for (int i = 0; i < count; i++) {
+            block[i] = block[gone + i] - firstBlock;
+        }
         System.arraycopy(bytes, gone, bytes, 0, count);
         System.arraycopy(slotFrom, gone, slotFrom, 0, count);
         System.arraycopy(slotTo, gone, slotTo, 0, count);

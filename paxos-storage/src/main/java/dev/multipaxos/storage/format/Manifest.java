@@ -1,5 +1,6 @@
 package dev.multipaxos.storage.format;
 
+import org.jspecify.annotations.Nullable;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.io.RedundantFile;
 import dev.multipaxos.storage.io.StorageErrors;
@@ -24,6 +25,7 @@ import java.util.TreeMap;
  * @param segments the ids of the segments, in order
  * @param start the journal position at which the first segment starts; the journal before it is trimmed
  * @param trims for each group that has been trimmed, the point up to which its records are obsolete
+ * @param bounds what the journal below {@code durable} can hold; null if an earlier version wrote the manifest
  */
 public record Manifest(
         long sequence,
@@ -32,7 +34,8 @@ public record Manifest(
         long durable,
         List<Long> segments,
         long start,
-        SortedMap<Integer, TrimPoint> trims) {
+        SortedMap<Integer, TrimPoint> trims,
+        @Nullable JournalBounds bounds) {
     public static final String FILE = "MANIFEST";
     public static final int FORMAT = 2;
     public static final long MAGIC = 0x46494E414D58504DL; // "MPXMANIF" in the file
@@ -42,13 +45,39 @@ public record Manifest(
         trims = Collections.unmodifiableSortedMap(new TreeMap<>(trims));
     }
 
+    /** Creates a manifest without bounds. */
+    public Manifest(
+            long sequence,
+            long storageId,
+            long bootCount,
+            long durable,
+            List<Long> segments,
+            long start,
+            SortedMap<Integer, TrimPoint> trims) {
+        this(sequence, storageId, bootCount, durable, segments, start, trims, null);
+    }
+
     /** {@return the manifest of a new directory that has never been opened} */
     public static Manifest first(long storageId, long segment) {
         return new Manifest(1, storageId, 0, 0, List.of(segment), 0, new TreeMap<>());
     }
 
     public Manifest booted(long count) {
-        return new Manifest(sequence + 1, storageId, count, durable, segments, start, trims);
+        return new Manifest(sequence + 1, storageId, count, durable, segments, start, trims, bounds);
+    }
+
+    public Manifest bounded(JournalBounds known) {
+        return new Manifest(sequence, storageId, bootCount, durable, segments, start, trims, known);
+    }
+
+    /** {@return whether the journal is known to end at the mark, because its writer stopped in an orderly way} */
+    public boolean isFinal() {
+        return bounds != null && bounds.lastBatch() > 0;
+    }
+
+    /** {@return whether the bounds cover the whole segment with this index} */
+    public boolean covers(int segment) {
+        return bounds != null && (segment < segments.size() - 1 || isFinal());
     }
 
     public Manifest durableTo(long position) {
@@ -79,7 +108,7 @@ public record Manifest(
     }
 
     public ByteBuffer encode() {
-        ByteBuffer payload = ByteBuffer.allocate(48 + 8 * segments.size() + 20 * trims.size())
+        ByteBuffer payload = ByteBuffer.allocate(48 + 8 * segments.size() + 20 * trims.size() + (bounds == null ? 0 : bounds.bytes()))
                 .order(ByteOrder.LITTLE_ENDIAN);
         payload.putLong(sequence).putLong(storageId).putLong(bootCount).putLong(durable);
         payload.putInt(segments.size());
@@ -89,6 +118,9 @@ public record Manifest(
         payload.putLong(start).putInt(trims.size());
         trims.forEach(
                 (group, point) -> payload.putInt(group).putLong(point.upTo()).putLong(point.restatedFrom()));
+        if (bounds != null) {
+            bounds.write(payload);
+        }
         return payload.flip();
     }
 
@@ -127,6 +159,7 @@ public record Manifest(
                 trims.put(payload.getInt(), new TrimPoint(payload.getLong(), payload.getLong()));
             }
         }
-        return new Manifest(sequence, storageId, bootCount, durable, segments, start, trims);
+        JournalBounds bounds = format > 1 && payload.hasRemaining() ? JournalBounds.read(payload, count) : null;
+        return new Manifest(sequence, storageId, bootCount, durable, segments, start, trims, bounds);
     }
 }

@@ -1,5 +1,10 @@
 package dev.multipaxos.storage.format;
 
+import org.jspecify.annotations.Nullable;
+import java.nio.file.NoSuchFileException;
+import java.io.IOException;
+import dev.multipaxos.storage.disk.DiskFile;
+import dev.multipaxos.storage.disk.Disk;
 import java.util.HexFormat;
 import java.util.regex.Pattern;
 
@@ -22,6 +27,9 @@ public final class Segment {
      */
     public final boolean startedHere;
 
+    /** Whether the file was found to be missing or incomplete. Owned by the storage thread. */
+    public boolean isLost;
+
     public Segment(SegmentHeader header) {
         this(header, false);
     }
@@ -30,11 +38,35 @@ public final class Segment {
         this.header = header;
         this.name = name(header.segment());
         this.startedHere = startedHere;
+        this.isLost = header.isSubstitute();
     }
 
     /** {@return a new, empty segment} */
     public static Segment begin(SegmentHeader header) {
         return new Segment(header, true);
+    }
+
+    /** Opens a file for reading. A missing file reads as an empty one. */
+    public static DiskFile open(Disk disk, String name) throws IOException {
+        try {
+            return disk.open(name, false);
+        } catch (NoSuchFileException e) {
+            return new AbsentFile();
+        }
+    }
+
+    /** Opens the segment for reading. It reads as empty if its file is missing, or had no header at startup. */
+    public DiskFile open(Disk disk) throws IOException {
+        return header.isSubstitute() ? new AbsentFile() : open(disk, name);
+    }
+
+    /** Opens the segment like {@link #open(Disk)}, but for direct reads. Returns null if they are not supported. */
+    public @Nullable DiskFile openPastCache(Disk disk) throws IOException {
+        try {
+            return header.isSubstitute() ? new AbsentFile() : disk.openPastCache(name);
+        } catch (NoSuchFileException e) {
+            return new AbsentFile();
+        }
     }
 
     public static String name(long segment) {

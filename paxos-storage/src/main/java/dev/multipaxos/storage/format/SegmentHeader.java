@@ -83,6 +83,39 @@ public record SegmentHeader(
                 SegmentKeys.NONE);
     }
 
+    /**
+     * {@return a substitute for a lost header} It is never written, and has no CRC or batch number.
+     *
+     * @param before the header of the previous segment; null if there is none
+     * @param start the journal position at which the segment begins
+     * @param end the journal position at which it ends
+     */
+    public static SegmentHeader substitute(
+            IdentityFile owner, long segment, @Nullable SegmentHeader before, long start, long end) {
+        return new SegmentHeader(
+                owner.node(),
+                owner.cluster(),
+                owner.storageId(),
+                segment,
+                (int) (BYTES + end - start),
+                start,
+                before == null ? 0 : before.segment,
+                before == null ? 0 : (int) (BYTES + start - before.logicalStart),
+                0,
+                0,
+                false,
+                SegmentKeys.NONE);
+    }
+
+    public boolean isSubstitute() {
+        return firstBatch == 0;
+    }
+
+    /** {@return whether this is the header of a recycled file that is not in use yet} */
+    public boolean isWaiting() {
+        return logicalStart == Long.MAX_VALUE;
+    }
+
     /** {@return the two pages of the header} */
     public ByteBuffer encode() {
         ByteBuffer pages = ByteBuffer.allocate(BYTES).order(ByteOrder.LITTLE_ENDIAN);

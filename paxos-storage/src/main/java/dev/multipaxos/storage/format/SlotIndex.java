@@ -26,8 +26,7 @@ public final class SlotIndex {
 
     // One entry per block.
     private int blocks;
-    // How many blocks have been dropped. Blocks are numbered from 0, so the first remaining one has this number.
-    private int blocksGone;
+    private boolean isBlockEnded; // Whether the next record must begin a new block.
     private int[] segment = new int[64];
     private int[] start = new int[64];
     private int[] end = new int[64];
@@ -113,10 +112,12 @@ public final class SlotIndex {
      * Adds a corrupt region after the last added record, so that a read of the slots in that region detects the loss.
      */
     public synchronized void addDamaged(int offset, int offsetEnd, BatchSummary lost) {
+        isBlockEnded = true; // The region gets its own block, so that its slots are not mixed with those of others.
         extend(offset, offsetEnd, 0);
         for (int i = 0; i < lost.count(); i++) {
             touch(lost.group(i), offsetEnd, 0, lost.slotFrom(i), lost.slotTo(i));
         }
+        isBlockEnded = true;
     }
 
     private void touch(int inGroup, int offsetEnd, int length, long from, long to) {
@@ -124,13 +125,13 @@ public final class SlotIndex {
         Segment file = segments.get(segments.size() - 1);
         group.hold(segmentsGone + segments.size() - 1, from, to, file.position(offsetEnd));
         if (to != 0) {
-            group.add(blocksGone + blocks - 1, length, from, to);
+            group.add(blocks - 1, length, from, to);
         }
     }
 
     private void extend(int offset, int offsetEnd, int previousCrc) {
         int current = segmentsGone + segments.size() - 1;
-        if (blocks == 0 || segment[blocks - 1] != current || offset - start[blocks - 1] >= BLOCK_BYTES) {
+        if (isBlockEnded || blocks == 0 || segment[blocks - 1] != current || offset - start[blocks - 1] >= BLOCK_BYTES) {
             if (blocks == segment.length) {
                 segment = Arrays.copyOf(segment, 2 * blocks);
                 start = Arrays.copyOf(start, 2 * blocks);
@@ -141,6 +142,7 @@ public final class SlotIndex {
             start[blocks] = offset;
             crcBefore[blocks] = previousCrc;
             blocks++;
+            isBlockEnded = false;
         }
         end[blocks - 1] = offsetEnd;
     }
@@ -182,7 +184,7 @@ public final class SlotIndex {
         int previous = -1;
         for (int i : candidates) {
             if (entries.slotFrom[i] <= last) {
-                int block = entries.block[i] - blocksGone;
+                int block = entries.block[i];
                 long lowest = entries.slotFrom[i];
                 long highest = entries.slotTo[i];
                 if (block == previous) { // A block may have several entries.
@@ -255,7 +257,7 @@ public final class SlotIndex {
             gone++;
         }
         blocks -= gone;
-        blocksGone += gone;
+        int blocksGone = gone;
         System.arraycopy(segment, gone, segment, 0, blocks);
         System.arraycopy(start, gone, start, 0, blocks);
         System.arraycopy(end, gone, end, 0, blocks);

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 public final class StorageErrors {
     private static final String REPLACE =
             " If you cannot restore the disk to its previous state, this member is lost. Replace it while the"
-                    + " other members are a majority (docs/guide/replacing-a-node.md). Otherwise restore a backup.";
+                    + " other members are a majority (docs/guide/replacing-a-node.md). Otherwise rebuild the cluster"
+ + " with paxos recover, or restore a backup (docs/guide/recovery.md).";
 
     private StorageErrors() {}
 
@@ -47,6 +48,14 @@ public final class StorageErrors {
     public static StorageException missing(String file, String what) {
         return new StorageException(
                 Code.MISSING_FILE, file + " is missing: " + what + ". Put the file back." + REPLACE, null);
+    }
+
+    public static StorageException takenOver(String directory) {
+        return new StorageException(
+                Code.IO_FAILED,
+                directory + ": another process has opened or replaced this directory while it was in use. Stop that"
+                        + " process, and replace this member (docs/guide/replacing-a-node.md).",
+                null);
     }
 
     public static StorageException unknownVersion(String file, int found, int known) {

@@ -43,6 +43,10 @@ final class Batch {
         this.cipher = cipher;
     }
 
+    BatchSummary summary() {
+        return marks;
+    }
+
     boolean isEmpty() {
         return records == 0;
     }

@@ -1,5 +1,6 @@
 package dev.multipaxos.storage.journal;
 
+import dev.multipaxos.storage.format.SegmentScan;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.storage.crypto.ContentCipher;
 import dev.multipaxos.storage.crypto.SegmentKeys;
@@ -59,6 +60,8 @@ public final class Journal {
     private int limit; // The offset at which the records must end, so that the segment's summary fits after them.
     private int crc;
     private long number; // The number of the last batch.
+    private int lastBatchAt; // The offset of the last batch that this run wrote to the segment; 0 if there is none.
+    private int checkedBatchAt; // The value of lastBatchAt at the last check of the file.
     private boolean unmarked;
     private boolean keysReloaded; // Whether the keys were reloaded since the segment was started.
     private volatile long durable;
@@ -168,6 +171,9 @@ public final class Journal {
     }
 
     private void write() throws IOException {
+        if (directory.manifest().isFinal()) {
+            recordBounds(); // The manifest must not claim that the journal ends before this batch.
+        }
         ByteBuffer[] sources = batch.seal(chainedCrc, segment, end, number + 1, durable, crc);
         int bytes = (int) batch.bytes();
         Writes.all(file, sources, end);
@@ -177,9 +183,11 @@ public final class Journal {
             crc = batch.publish(index, end, crc);
             updateLimit();
         }
+        lastBatchAt = end;
         end += bytes;
-        batch.next();
         durable = segment.position(end);
+        directory.bounds().add(batch.summary(), durable);
+        batch.next();
         if (durable - measuredAt >= segment.header.bytes() / MEASURES_PER_SEGMENT) {
             measure();
         }
@@ -222,14 +230,19 @@ public final class Journal {
         file = spare.file(); // Assigned now, so that close() finds the file even if the following steps fail.
         try {
             header.write(file);
+            directory.bounds().add(header);
             directory.replaceManifest(directory.manifest().with(spare.segment(), durable));
-            index.summary().write(left, segment, header, chainedCrc);
+            if (!segment.isLost) {
+                index.summary().write(left, segment, header, chainedCrc);
+            }
         } finally {
             left.close();
         }
         file = directory.disk().forJournal(spare.name(), file);
         segment = Segment.begin(header);
         end = SegmentHeader.BYTES;
+        lastBatchAt = 0;
+        checkedBatchAt = 0;
         keysReloaded = false;
         unmarked = false; // The new segment's header marks all earlier records as durable.
         index.add(segment);
@@ -244,10 +257,47 @@ public final class Journal {
      */
     public void rollIfOutdated() throws IOException {
         if (directory.keyring().isOutdated(segment.name)) {
-            sync();
-            rotate(batch.bytes());
-            begin(); // Store the boot count in the new segment, because all earlier segments may be trimmed.
+            roll();
         }
+    }
+
+    /** Continues in a new segment. */
+    void roll() throws IOException {
+        sync();
+        rotate(batch.bytes());
+        begin(); // Store the boot count in the new segment, because all earlier segments may be trimmed.
+    }
+
+    /**
+     * {@return whether the file under the active segment's name is the one being written} An older copy of the file
+     * lacks the last batch, or the batch that was the last one at the previous call.
+     */
+    boolean isInPlace() throws IOException {
+        try (DiskFile found = segment.open(directory.disk())) {
+            SegmentScan scan = new SegmentScan(directory.disk(), segment, found, chainedCrc);
+            boolean isSame = found.size() >= segment.header.bytes()
+                    && segment.header.equals(SegmentHeader.read(found, path()))
+                    && hasBatch(scan, checkedBatchAt)
+                    && hasBatch(scan, lastBatchAt);
+            checkedBatchAt = lastBatchAt;
+            return isSame;
+        }
+    }
+
+    private boolean hasBatch(SegmentScan scan, int offset) throws IOException {
+        scan.endsAt(offset);
+        return offset == 0 || scan.moveToHeader(offset, end);
+    }
+
+    /** Moves the manifest's mark to the durable end, so that the loss of any earlier record can be reported. */
+    public void recordBounds() throws IOException {
+        directory.replaceManifest(directory.manifest().durableTo(durable));
+    }
+
+    /** Records in the manifest that the journal ends here. */
+    public void recordEnd() throws IOException {
+        sync();
+        directory.recordEnd(durable, number, crc);
     }
 
     public void close() throws IOException {

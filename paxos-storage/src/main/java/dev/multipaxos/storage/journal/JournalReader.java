@@ -1,5 +1,6 @@
 package dev.multipaxos.storage.journal;
 
+import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage.RecordVisitor;
 import dev.multipaxos.spi.StorageException;
@@ -154,13 +155,17 @@ public final class JournalReader {
 
     private static long deliver(int group, List<Found> found, long last, RecordVisitor visitor)
             throws StorageException {
-        for (Found record : found) {
+        for (int i = 0; i < found.size(); i++) {
+            Found record = found.get(i);
             CorruptRange corruptRange = record.corruptRange;
             if (record.slotFrom > last) {
                 continue;
             }
             if (corruptRange != null) {
-                corruptRange.reportTo(visitor, group, record.slotFrom, record.slotTo, 0, 0);
+                SlotRanges lost = unreplaced(record, found.subList(i + 1, found.size()));
+                for (int range = 0; range < lost.count(); range++) {
+                    corruptRange.reportTo(visitor, group, lost.first(range), lost.last(range), 0, 0);
+                }
             } else {
                 try {
                     visitor.record(group, record.kind, record.slotFrom, record.slotTo, record.body);
@@ -172,6 +177,18 @@ public final class JournalReader {
             }
         }
         return last;
+    }
+
+    /** {@return the slots of a corrupt region whose latest record is not among the intact records after it} */
+    private static SlotRanges unreplaced(Found corrupt, List<Found> later) {
+        SlotRanges lost = SlotRanges.EMPTY;
+        if (corrupt.slotFrom <= corrupt.slotTo) {
+            lost = lost.with(corrupt.slotFrom, corrupt.slotTo);
+        }
+        for (Found record : later) {
+            lost = record.corruptRange == null ? lost.without(record.slotFrom, record.slotTo) : lost;
+        }
+        return lost;
     }
 
     private void gather(
@@ -245,7 +262,7 @@ public final class JournalReader {
                 opened.remove();
                 first.close();
             }
-            file = disk.open(segment.name, false);
+            file = segment.open(disk);
             files.put(segment, file);
         }
         return file;

@@ -1,5 +1,10 @@
 package dev.multipaxos.storage.journal;
 
+import java.util.TreeMap;
+import java.util.Map;
+import dev.multipaxos.util.SettlingVisitor;
+import dev.multipaxos.core.SlotRanges;
+import dev.multipaxos.storage.format.JournalBounds;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage.RecordVisitor;
 import dev.multipaxos.spi.StorageException;
@@ -37,7 +42,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Recovery skips corrupt data, and reports which groups and slots are affected. This information comes from the
  * header of the corrupt batch. If that header is lost, recovery uses the copy of the information in the next batch's
- * header. If both headers are lost, this node's promises are unknown, and the node stops.
+ * header. If both headers are lost, the {@link JournalBounds} of the manifest limit the loss. Above the manifest's
+ * mark there are no such limits, so this node's promises are unknown, and the node stops.
  *
  * <p>The last segment is read with direct I/O, because after a failed fsync the page cache may show data that is not on
  * disk. At most one batch lies above the highest mark. That batch is copied to a new segment before recovery relies on
@@ -61,6 +67,7 @@ public final class JournalRecovery {
     private final BatchSummary marks = new BatchSummary();
     private long mark; // The highest sync mark seen, as a journal position.
     private List<SkippedSegment> skipped = List.of();
+    private long segmentStart; // The journal position at which the segment being read begins.
     private boolean pastCache = true;
     private boolean damaged; // Whether the segment being read is corrupt.
     private @Nullable SegmentHeader next; // The header of the segment after the one being read.
@@ -94,14 +101,26 @@ public final class JournalRecovery {
     /**
      * Replays the journal, except for the segments that a {@link SkippingVisitor} does not need. All visited records
      * are durable when this method returns.
+     *
+     * @return null if the directory is only salvaged
      */
-    public Journal.End run() throws IOException {
-        List<Segment> segments = segments();
-        if (visitor instanceof SkippingVisitor skipping) {
+    public Journal.@Nullable End run() throws IOException {
+        List<Segment> segments = SegmentChain.read(directory);
+        if (segments.isEmpty()) {
+            return null;
+        }
+        JournalBounds bounds = directory.manifest().bounds();
+        if (bounds != null) {
+            bounds.groups().forEach(directory.bounds()::add);
+        }
+        segments.forEach(segment -> directory.bounds().add(segment.header));
+        mark = Math.max(mark, segments.get(segments.size() - 1).header.logicalStart());
+        if (visitor instanceof SkippingVisitor skipping && !directory.isSalvaged()) {
             skipped = new ReplayStart(directory, chainedCrc, cipher, skipping).skippable(segments);
         }
         for (SkippedSegment old : skipped) {
             index.add(old.segment, old.summary());
+            old.summary().groups().forEach((group, extent) -> directory.bounds().add(group, new JournalBounds.Group(0, 0, extent.slotTo(), old.end())));
         }
         int last = segments.size() - 1;
         for (int i = skipped.size(); i < last; i++) {
@@ -110,124 +129,76 @@ public final class JournalRecovery {
         return replayLast(segments.get(last));
     }
 
-    /** Opens all segments and checks that they belong to this data directory, are complete and are consecutive. */
-    private List<Segment> segments() throws IOException {
-        List<Segment> segments = new ArrayList<>();
-        Segment before = null;
-        long sizeBefore = 0;
-        for (long id : directory.manifest().segments()) {
-            String path = disk.describe(Segment.name(id));
-            SegmentHeader header;
-            long size;
-            try (DiskFile file = disk.open(Segment.name(id), false)) {
-                header = SegmentHeader.read(file, path);
-                size = file.size();
-            }
-            if (header == null) {
-                throw StorageErrors.damaged(path, "both copies of the header are damaged");
-            }
-            checkOwner(header, id, path);
-            if (before != null) {
-                checkSize(before, sizeBefore, header.previousEnd());
-            }
-            if (!follows(before, header)) {
-                throw StorageErrors.damaged(path, "it does not follow the segment before it");
-            }
-            before = new Segment(header);
-            sizeBefore = size;
-            segments.add(before);
-        }
-        if (before == null) {
-            throw StorageErrors.damaged(disk.describe(Manifest.FILE), "it lists no segment");
-        }
-        checkSize(before, sizeBefore, before.header.bytes());
-        mark = Math.max(mark, before.header.logicalStart());
-        return segments;
-    }
-
-    private void checkOwner(SegmentHeader header, long id, String path) throws IOException {
-        if (!header.belongsTo(directory.owner(), id)) {
-            throw StorageErrors.damaged(
-                    path,
-                    "the file was replaced: its header specifies segment " + Long.toHexString(header.segment())
-                            + " of node " + header.node() + ", storage " + Long.toHexString(header.storageId()));
-        }
-    }
-
-    /**
-     * Checks that a segment's file is not too short. A short file is caused by corruption, not by a torn write: the
-     * file's size was durable before the manifest listed the file, and the storage never truncates a file before the
-     * offset at which the journal continues in the next segment.
-     */
-    private void checkSize(Segment segment, long size, long least) throws IOException {
-        if (size < least) {
-            throw StorageErrors.damaged(disk.describe(segment.name), size, "the file ends here", null);
-        }
-    }
-
-    /**
-     * Checks the link to the previous segment. If the journal has been trimmed, the first segment must begin where the
-     * trimmed part ends.
-     */
-    private boolean follows(@Nullable Segment before, SegmentHeader header) {
-        if (before != null) {
-            return header.previousSegment() == before.header.segment()
-                    && header.logicalStart() == before.position(header.previousEnd());
-        }
-        boolean first =
-                header.previousSegment() == 0 || header.previousEnd() == SegmentHeader.BYTES; // No record precedes it.
-        long start = directory.manifest().start();
-        return header.logicalStart() == start && (start > 0 ? header.previousSegment() != 0 : first);
-    }
-
     /**
      * Replays a sealed segment. The header of the next segment proves that this segment was durable, so any bad record
      * is corruption.
      */
     private void replaySealed(Segment segment, SegmentHeader following) throws IOException {
         next = following;
-        try (DiskFile file = disk.open(segment.name, false)) {
+        try (DiskFile file = segment.open(disk)) {
             SegmentScan scan = enter(segment, file);
+            long end = offsetOf(following.logicalStart());
+            long limit = Math.min(end, segment.header.bytes()); // These differ only in a salvaged journal.
             long at = SegmentHeader.BYTES;
-            while (at < following.previousEnd()) {
-                at = replayBatch(scan, at, following.previousEnd());
+            while (at < limit) {
+                at = replayBatch(scan, at, limit);
             }
-            if (crc != following.previousCrc() || batch != following.firstBatch() - 1) {
+            if (limit < end) {
+                reportGap(scan, limit, limit);
+            }
+            boolean isLinked = crc == following.previousCrc() && batch == following.firstBatch() - 1;
+            if (!isLinked && !following.isSubstitute() && !directory.isSalvaged()) {
                 throw StorageErrors.damaged(
                         scan.path(), at, "the last record is not the one that the next segment refers to", null);
             }
         }
     }
 
-    private Journal.End replayLast(Segment segment) throws IOException {
+    private Journal.@Nullable End replayLast(Segment segment) throws IOException {
         next = null;
         try (DiskFile file = openPastCache(segment)) {
             SegmentScan scan = enter(segment, file);
-            damaged = false;
+            segment.isLost |= file.size() < segment.header.bytes();
+            damaged = segment.isLost;
             long limit = segment.header.bytes();
             long at = SegmentHeader.BYTES;
             while (at < limit && isMarked(segment, scan, at, limit)) {
                 at = replayBatch(scan, at, limit);
             }
+            JournalBounds bounds = directory.manifest().bounds();
+            if (bounds != null && directory.manifest().isFinal() && positionOf(at) == directory.manifest().durable()) {
+                batch = bounds.lastBatch();
+                crc = bounds.lastCrc();
+            }
             return endAt(segment, scan, at, limit);
         }
     }
 
+    /** {@return the journal position of an offset in the segment being read} */
+    private long positionOf(long offset) {
+        return segmentStart + offset - SegmentHeader.BYTES;
+    }
+
+    private long offsetOf(long position) {
+        return position - segmentStart + SegmentHeader.BYTES;
+    }
+
     private DiskFile openPastCache(Segment segment) throws IOException {
-        DiskFile direct = disk.openPastCache(segment.name);
+        DiskFile direct = segment.openPastCache(disk);
         if (direct == null) {
             pastCache = false;
             LOG.warn(
                     "{}: the file system does not support direct I/O. If a write to this disk ever fails,"
                             + " restart the machine, not only the process",
                     disk.describe(segment.name));
-            return disk.open(segment.name, false);
+            return segment.open(disk);
         }
         return direct;
     }
 
     private SegmentScan enter(Segment segment, DiskFile file) {
         index.add(segment);
+        segmentStart = segment.header.logicalStart();
         crc = segment.header.previousCrc();
         batch = segment.header.firstBatch() - 1;
         return new SegmentScan(disk, segment, file, chainedCrc);
@@ -275,6 +246,7 @@ public final class JournalRecovery {
         long end = start + scan.batchBytes();
         mark = Math.max(mark, scan.syncedUpTo());
         scan.readMarks(marks);
+        directory.bounds().add(marks, positionOf(end));
         checkBootCount(scan);
         scan.addTo(index, crc);
         int last = scan.crc();
@@ -316,10 +288,80 @@ public final class JournalRecovery {
         } else if (end < 0 && readPreviousMarksOfNextSegment()) {
             end = limit;
         } else {
-            throw StorageErrors.stateLost(scan.path(), start);
+            return skipGap(scan, start, end, limit);
         }
+        directory.bounds().add(marks, positionOf(end));
         skipDamaged(scan, start, end, limit);
         return end;
+    }
+
+    /**
+     * Skips batches that no header describes. They must end at or below the manifest's mark.
+     *
+     * @param header the offset of the next intact batch header, at which the scan stands; -1 if there is none
+     */
+    private long skipGap(SegmentScan scan, long start, long header, long limit) throws IOException {
+        Manifest manifest = directory.manifest();
+        SegmentHeader following = next;
+        long end = limit;
+        if (header >= 0) {
+            end = header;
+            batch = scan.batch() - 1;
+            crc = scan.previousCrc();
+        } else if (following != null) {
+            batch = following.firstBatch() - 1;
+            crc = following.previousCrc();
+        } else if (manifest.isFinal()) {
+            end = offsetOf(manifest.durable());
+        }
+        boolean hasEnd = header >= 0 || following != null || manifest.isFinal();
+        boolean isBounded = manifest.bounds() != null && hasEnd && start < end && positionOf(end) <= manifest.durable();
+        if (!isBounded && !directory.isSalvaged()) {
+            throw StorageErrors.stateLost(scan.path(), start);
+        }
+        reportGap(scan, start, end);
+        return end;
+    }
+
+    /**
+     * Reports the worst that a gap can have held: for each group that wrote after the gap began, the highest promise
+     * and all slots up to the highest one. The only exception is the slots that the visitor has already settled. In a
+     * salvaged journal, the gap may have replaced any record before it.
+     */
+    private void reportGap(SegmentScan scan, long from, long end) throws IOException {
+        JournalBounds bounds = directory.manifest().bounds();
+        Map<Integer, JournalBounds.Group> groups =
+                bounds != null ? bounds.groups() : new TreeMap<>(directory.bounds().groups());
+        CorruptRange corruptRange = new CorruptRange(scan.path(), from);
+        marks.clear();
+        for (Map.Entry<Integer, JournalBounds.Group> entry : groups.entrySet()) {
+            int group = entry.getKey();
+            JournalBounds.Group limits = entry.getValue();
+            if (bounds != null && limits.end() <= positionOf(from)) {
+                continue;
+            }
+            SlotRanges lost = limits.slot() == 0 ? SlotRanges.EMPTY : SlotRanges.of(1, limits.slot());
+            if (visitor instanceof SettlingVisitor settling) {
+                lost = lost.without(settling.settled(group));
+            }
+            for (int i = 0; i < Math.max(1, lost.count()); i++) {
+                long first = lost.isEmpty() ? 0 : lost.first(i);
+                long last = lost.isEmpty() ? 0 : lost.last(i);
+                corruptRange.reportTo(visitor, group, first, last, limits.round(), limits.node());
+                marks.touch(group, limits.round(), limits.node(), first, last);
+            }
+        }
+        noteDamaged(scan, from, end);
+    }
+
+    private void noteDamaged(SegmentScan scan, long from, long end) {
+        damaged = true;
+        LOG.warn(
+                "{}: offset {}: the durable data from here to offset {} is damaged or cannot be read",
+                scan.path(),
+                from,
+                end);
+        index.addDamaged((int) from, (int) end, marks);
     }
 
     private boolean readPreviousMarksOfNextSegment() throws IOException {
@@ -328,7 +370,7 @@ public final class JournalRecovery {
             return false;
         }
         Segment segment = new Segment(following);
-        try (DiskFile file = disk.open(segment.name, false)) {
+        try (DiskFile file = segment.open(disk)) {
             SegmentScan scan = new SegmentScan(disk, segment, file, chainedCrc);
             if (!scan.moveToHeader(SegmentHeader.BYTES, following.bytes()) || scan.batch() != batch + 2) {
                 return false;
@@ -345,13 +387,7 @@ public final class JournalRecovery {
     private void skipDamaged(SegmentScan scan, long from, long end, long limit) throws IOException {
         CorruptRange corruptRange = new CorruptRange(scan.path(), from);
         corruptRange.reportTo(visitor, marks);
-        damaged = true;
-        LOG.warn(
-                "{}: offset {}: the durable data from here to offset {} is damaged or cannot be read",
-                scan.path(),
-                from,
-                end);
-        index.addDamaged((int) from, (int) end, marks);
+        noteDamaged(scan, from, end);
         batch++;
         SegmentHeader following = next;
         if (end == limit && following != null) {
@@ -362,15 +398,24 @@ public final class JournalRecovery {
     }
 
     /** Handles the data above the highest mark: keeps complete batches and truncates the rest. */
-    private Journal.End endAt(Segment segment, SegmentScan scan, long from, long limit) throws IOException {
+    private Journal.@Nullable End endAt(Segment segment, SegmentScan scan, long from, long limit) throws IOException {
         long end = from;
         boolean records = false;
+        BatchSummary kept = new BatchSummary();
         int last = crc;
         for (long number = batch + 1; end < limit && isComplete(scan, end, limit, number, last); number++) {
             last = scan.crc();
             scan.moveToHeader(end, limit);
             records |= scan.batchBytes() > scan.length();
             end += scan.batchBytes();
+            scan.readMarks(kept);
+            directory.bounds().add(kept, positionOf(end)); // The manifest that lists a copy of the batch covers it.
+        }
+        if (directory.isSalvaged()) {
+            for (long at = from; at < end; ) {
+                at = replayBatch(scan, at, end);
+            }
+            return null;
         }
         long dataEnd = scan.endOfData(end);
         scan.mustHaveRead(from); // A read error must not be mistaken for a torn write.
@@ -434,7 +479,9 @@ public final class JournalRecovery {
     private Journal.End moved(Segment old, SegmentScan scan, long from, long end) throws IOException {
         TailCopy tail = new TailCopy(directory, chainedCrc);
         Segment segment = tail.copy(scan, old, from, end, crc, batch + 1);
-        tail.cutOff(old, index.summary(), segment.header);
+        if (!old.isLost) {
+            tail.cutOff(old, index.summary(), segment.header);
+        }
         try (DiskFile file = disk.open(segment.name, false)) {
             SegmentScan copied = enter(segment, file);
             long limit = SegmentHeader.BYTES + end - from;

@@ -108,7 +108,7 @@ final class ReplayStart {
     }
 
     private boolean areUsable(Segment segment, long from, long limit) throws IOException {
-        try (DiskFile file = disk.open(segment.name, false)) {
+        try (DiskFile file = segment.open(disk)) {
             SegmentScan scan = new SegmentScan(disk, segment, file, chainedCrc);
             scan.endsAt(limit);
             int crc = 0; // The first record is a batch header, whose CRC does not depend on its predecessor.

@@ -41,7 +41,7 @@ final class SkippedSegment {
             throws IOException {
         SkippedSegment skipped = new SkippedSegment(segment, next);
         SegmentSummary stored;
-        try (DiskFile file = disk.open(segment.name, false)) {
+        try (DiskFile file = segment.open(disk)) {
             stored = SegmentSummary.read(new SegmentScan(disk, segment, file, chainedCrc), segment, next);
         }
         skipped.summary =
@@ -62,7 +62,7 @@ final class SkippedSegment {
     SlotIndex index(Disk disk, ChainedCrc chainedCrc) throws IOException {
         SlotIndex built = index;
         if (built == null) {
-            try (DiskFile file = disk.open(segment.name, false)) {
+            try (DiskFile file = segment.open(disk)) {
                 built = scan(new SegmentScan(disk, segment, file, chainedCrc));
             }
             index = built;

@@ -85,6 +85,11 @@ public final class Trimmer {
             return;
         }
         long start = index.segment(count).header.logicalStart();
+        for (Segment old : index.segments().subList(0, count)) {
+            if (old.isLost) { // Without its header, a later start could not recognize the file as trimmed.
+                StorageDirectory.deleteIfPossible(directory.disk(), old.name);
+            }
+        }
         directory.replaceManifest(now.without(count, start, points, durable));
         if (count > 0) {
             List<Segment> dropped = index.drop(count);
@@ -94,7 +99,7 @@ public final class Trimmer {
                     start,
                     count);
             Set<String> startedHere = dropped.stream()
-                    .filter(segment -> segment.startedHere && mayBeRecycled(segment))
+                    .filter(segment -> segment.startedHere && !segment.isLost && mayBeRecycled(segment))
                     .map(segment -> segment.name)
                     .collect(Collectors.toSet());
             backgroundDeleter.remove(

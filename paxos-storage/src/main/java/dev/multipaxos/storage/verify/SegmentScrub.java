@@ -48,8 +48,8 @@ final class SegmentScrub implements ScrubTask {
         if (open != null) {
             return verify(() -> records(open));
         }
-        DiskFile pastCache = disk.openPastCache(segment.name);
-        DiskFile opened = pastCache == null ? disk.open(segment.name, false) : pastCache;
+        DiskFile pastCache = segment.openPastCache(disk);
+        DiskFile opened = pastCache == null ? segment.open(disk) : pastCache;
         file = opened;
         scan = new SegmentScan(disk, segment, opened, chainedCrc);
         return verify(() -> header(opened));
@@ -71,6 +71,9 @@ final class SegmentScrub implements ScrubTask {
     }
 
     private long header(DiskFile opened) throws IOException {
+        if (opened.size() == 0) {
+            return damaged(0, "the file is missing or has lost its content");
+        }
         boolean same = segment.header.equals(SegmentHeader.read(opened, disk.describe(segment.name)));
         return same ? SegmentHeader.BYTES : damaged(0, "the header differs from what was written");
     }
@@ -84,7 +87,7 @@ final class SegmentScrub implements ScrubTask {
             crc = open.crc();
             place = open.next();
         }
-        if (place == start && crc != next.previousCrc()) {
+        if (place == start && !next.isSubstitute() && crc != next.previousCrc()) {
             return damaged(place, "the last record is not the one that the next segment refers to");
         }
         return place - start;

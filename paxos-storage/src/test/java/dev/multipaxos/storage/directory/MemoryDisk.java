@@ -270,7 +270,9 @@ public final class MemoryDisk implements Disk {
         if (deletesFail) {
             throw new IOException("operation not permitted");
         }
-        content(names, name);
+        if (!names.containsKey(name)) {
+            throw new NoSuchFileException(name);
+        }
         name(map -> map.remove(name));
     }
 

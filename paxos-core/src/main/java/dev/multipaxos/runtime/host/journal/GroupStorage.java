@@ -121,6 +121,14 @@ public final class GroupStorage implements DurableStorage {
         held.addLost(slotFrom, slotTo, promised);
     }
 
+    /**
+     * {@return the chosen slots whose records were found so far} A slot can be chosen and still lack its record, because
+     * a compaction has moved the record to a later position.
+     */
+    synchronized SlotRanges settled() {
+        return held.slots().without(0, installed).without(chosenUpTo + 1, Long.MAX_VALUE);
+    }
+
     HeldRecords held() {
         return held;
     }

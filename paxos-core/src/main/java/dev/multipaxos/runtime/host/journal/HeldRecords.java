@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.host.journal;
 
+import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.spi.DurableStorage.RecordVisitor;
@@ -26,11 +27,13 @@ final class HeldRecords {
     }
 
     private final ArrayList<Held> all = new ArrayList<>();
+    private SlotRanges slots = SlotRanges.EMPTY; // The slots of all added records, even of discarded ones.
     private long bytes;
     private boolean isComplete = true;
 
     /** {@return how many additional bytes are buffered} */
     long add(int kind, long slot, Bytes body) {
+        slots = slots.with(slot, slot);
         if (!isComplete) {
             return 0;
         }
@@ -41,6 +44,10 @@ final class HeldRecords {
 
     void addLost(long slotFrom, long slotTo, Ballot promised) {
         all.add(new Lost(slotFrom, slotTo, promised));
+    }
+
+    SlotRanges slots() {
+        return slots;
     }
 
     long bytes() {

@@ -1,5 +1,7 @@
 package dev.multipaxos.runtime.host.journal;
 
+import dev.multipaxos.util.SettlingVisitor;
+import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.spi.DurableStorage;
@@ -19,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * buffered until the catalog has identified the groups. If the buffer needs too much memory, the longest logs are
  * dropped from the buffer and read again later.
  */
-final class SharedReplay implements SkippingVisitor {
+final class SharedReplay implements SkippingVisitor, SettlingVisitor {
 
     private final SharedJournal journal;
     private final DurableStorage.RecordVisitor catalog;
@@ -76,6 +78,15 @@ final class SharedReplay implements SkippingVisitor {
         if (heldBytes > heldBytesMax) {
             dropLongestLogs();
         }
+    }
+
+    @Override
+    public SlotRanges settled(int number) {
+        if (number == BootstrapConfig.CATALOG) {
+            return catalog instanceof SettlingVisitor settling ? settling.settled(number) : SlotRanges.EMPTY;
+        }
+        GroupStorage part = journal.parts().get(number);
+        return part == null ? SlotRanges.EMPTY : part.settled();
     }
 
     @Override

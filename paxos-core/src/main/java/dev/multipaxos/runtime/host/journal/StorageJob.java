@@ -74,6 +74,7 @@ public final class StorageJob implements Job {
             idle();
         } else {
             journal.sync();
+            journal.storage().recordEnd();
         }
         return more;
     }

@@ -1,0 +1,114 @@
+package dev.multipaxos.storage.journal;
+
+import dev.multipaxos.spi.DurableStorage.DamageListener;
+import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.storage.directory.SegmentPreallocator;
+import dev.multipaxos.storage.directory.StorageDirectory;
+import dev.multipaxos.storage.disk.DiskFile;
+import dev.multipaxos.storage.format.Segment;
+import dev.multipaxos.storage.format.SlotIndex;
+import dev.multipaxos.storage.snapshot.FileSnapshots;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Compares the directory with what the running storage has written, and so notices files that another program has
+ * deleted, shortened or replaced. The metadata files are written again from memory. Lost segments and snapshots are
+ * reported like corrupt ones. The content of sealed segments is left to the scrubber. Owned by the storage thread.
+ */
+public final class DirectoryCheck {
+    private static final Logger LOG = LoggerFactory.getLogger(DirectoryCheck.class);
+
+    private final StorageDirectory directory;
+    private final SlotIndex index;
+    private final Journal journal;
+    private final SegmentPreallocator spares;
+    private final FileSnapshots snapshots;
+    private final @Nullable DamageListener listener;
+    private List<SnapshotStore.Id> knownSnapshots;
+    private long checksSinceLoss;
+
+    public DirectoryCheck(
+            StorageDirectory directory,
+            SlotIndex index,
+            Journal journal,
+            SegmentPreallocator spares,
+            FileSnapshots snapshots,
+            @Nullable DamageListener listener) {
+        this.directory = directory;
+        this.index = index;
+        this.journal = journal;
+        this.spares = spares;
+        this.snapshots = snapshots;
+        this.listener = listener;
+        this.knownSnapshots = snapshots.whole();
+    }
+
+    /**
+     * Runs one check.
+     *
+     * @throws IOException if a repair fails. A file that cannot be examined is left to the next check
+     */
+    public void run() throws IOException {
+        List<Segment> segments = index.segments();
+        spares.dropLostSpares();
+        try {
+            directory.diskReserve().check();
+            findLost(segments);
+        } catch (IOException e) {
+            LOG.debug("{}: the files could not be checked", directory.disk().describe(""), e);
+        }
+        directory.restoreMetadata();
+        directory.diskReserve().ensureMinimum();
+        if (segments.get(segments.size() - 1).isLost) {
+            journal.roll();
+        }
+        reportLost(index.segments());
+        snapshots.checkFiles();
+        List<SnapshotStore.Id> now = snapshots.whole();
+        if (!now.equals(knownSnapshots) && directory.manifest().durable() < journal.durable()) {
+            journal.recordBounds(); // The records that a snapshot covers can then be lost without harm.
+        }
+        knownSnapshots = now;
+    }
+
+    private void findLost(List<Segment> segments) throws IOException {
+        for (int i = 0; i < segments.size(); i++) {
+            Segment segment = segments.get(i);
+            if (!segment.isLost && !(i + 1 < segments.size() ? isWhole(segment, segments.get(i + 1)) : journal.isInPlace())) {
+                LOG.warn(
+                        "{}: was deleted, shortened or replaced. The node replaces the lost data by taking a snapshot."
+                                + " Make sure that no other program changes this directory",
+                        directory.disk().describe(segment.name));
+                segment.isLost = true;
+                checksSinceLoss = 0;
+            }
+        }
+    }
+
+    private boolean isWhole(Segment sealed, Segment next) throws IOException {
+        try (DiskFile file = sealed.open(directory.disk())) {
+            return file.size() >= next.header.previousEnd();
+        }
+    }
+
+    /**
+     * Reports the newest lost segment. The report is repeated, because the first snapshot may not cover the segment's
+     * last votes. The pauses double, because each report costs a snapshot, and the log may be retained for long.
+     */
+    private void reportLost(List<Segment> segments) {
+        if (listener == null || Long.bitCount(++checksSinceLoss) > 1) {
+            return;
+        }
+        for (int i = segments.size() - 2; i >= 0; i--) {
+            if (segments.get(i).isLost) {
+                String file = directory.disk().describe(segments.get(i).name);
+                listener.journalDamaged(file, segments.get(i + 1).header.logicalStart());
+                return;
+            }
+        }
+    }
+}
