@@ -4,6 +4,7 @@ import dev.multipaxos.util.SettlingVisitor;
 import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
+import dev.multipaxos.runtime.journal.JournalGrowth;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.DurableStorage.GroupTrim;
 import dev.multipaxos.spi.StorageException;
@@ -27,6 +28,7 @@ final class SharedReplay implements SkippingVisitor, SettlingVisitor {
     private final DurableStorage.RecordVisitor catalog;
     private final long heldBytesMax;
     private final Set<Integer> gone = new TreeSet<>();
+    private final JournalGrowth growth = new JournalGrowth();
     private long heldBytes;
     private boolean isDamaged;
 
@@ -66,12 +68,24 @@ final class SharedReplay implements SkippingVisitor, SettlingVisitor {
     }
 
     @Override
+    public void at(long position) {
+        growth.at(position);
+    }
+
+    /** {@return how far the journal has grown since the oldest record that no compaction has trimmed} */
+    long grownBytes() {
+        return growth.bytes();
+    }
+
+    @Override
     public void record(int number, int kind, long slotFrom, long slotTo, Bytes body) throws IOException {
         if (number == BootstrapConfig.CATALOG) {
+            growth.add(body.length(), slotTo > 0 && slotTo > trimmedUpTo(number));
             catalog.record(number, kind, slotFrom, slotTo, body);
             return;
         }
         GroupStorage part = part(number);
+        growth.add(body.length(), part != null && slotTo > part.trimmedUpTo(number));
         if (part != null) {
             heldBytes += part.found(kind, slotTo, body);
         }
