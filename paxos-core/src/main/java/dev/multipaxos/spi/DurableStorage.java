@@ -443,8 +443,8 @@ public interface DurableStorage extends AutoCloseable {
 
     /**
      * Durably records where the journal ends, so that the next {@link #replay} notices if the last records are lost.
-     * The method is called under the same rules as {@link #append}, when the member stops in an orderly way. The
-     * default implementation has no effect.
+     * The method is called when the member stops in an orderly way, after the last write and possibly by the thread
+     * that calls {@link #close}. The default implementation has no effect.
      *
      * @throws StorageException if that failed; the storage has then failed permanently
      */

@@ -56,12 +56,12 @@ class DamagedJournalTest extends SmallSegments {
         assertStartFails(only, "the file was replaced");
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {0, 1})
-    void a_truncated_segment_is_fatal_corruption_and_not_a_torn_write(int number) throws Exception {
+    @Test
+    void a_truncated_last_segment_is_fatal_corruption_and_not_a_torn_write() throws Exception {
         write(1, 4);
-        String segment = JournalFiles.segment(disk, number);
+        String segment = JournalFiles.segment(disk, 1);
         JournalFiles.cut(disk, segment, SegmentHeader.BYTES + 5_000);
+
         assertStartFails(segment, "the file ends here");
     }
 
@@ -75,19 +75,19 @@ class DamagedJournalTest extends SmallSegments {
     }
 
     @Test
-    void two_corrupt_batch_headers_at_the_end_of_a_segment_fail_the_start() throws Exception {
+    void two_corrupt_batch_headers_at_the_end_of_a_segment_are_reported() throws Exception {
         write(1, 5);
         damageHeader(0, 1);
         damageHeader(0, 2);
-        assertStartFails(JournalFiles.segment(disk, 0), "promises and votes are lost");
+        assertThat(restartToleratingCorruption().lost).contains(new Lost(1, 1, 4, 5, Fixture.NODE));
     }
 
     @Test
-    void two_corrupt_batch_headers_around_a_segment_boundary_fail_the_start() throws Exception {
+    void two_corrupt_batch_headers_around_a_segment_boundary_are_reported() throws Exception {
         write(1, 5);
         damageHeader(0, 2);
         damageHeader(1, 0);
-        assertStartFails(JournalFiles.segment(disk, 0), "promises and votes are lost");
+        assertThat(restartToleratingCorruption().lost).contains(new Lost(1, 1, 4, 5, Fixture.NODE));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.group;
 
+import java.util.concurrent.Executor;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.NodeStatus;
@@ -82,6 +83,7 @@ public final class AdminService implements AdminHandler {
     private final RequestBudget barriers = new RequestBudget(CALLS_MAX, 0);
     private @Nullable CompletableFuture<Long> snapshot; // the last snapshot that an operator requested
     private long snapshotReaches;
+    private Executor beforeStatus = Runnable::run;
 
     AdminService(
             GroupConfig<?, ?> settings,
@@ -105,6 +107,11 @@ public final class AdminService implements AdminHandler {
     /** Sets the handler of a task. Must be called before the first frame. */
     public void register(Task task, AdminHandler handler) {
         handlers.put(task, handler);
+    }
+
+    /** Sets the executor that responds to requests for the status. Must be called before the first frame. */
+    public void reportStatusBy(Executor executor) {
+        beforeStatus = executor;
     }
 
     @Override
@@ -141,7 +148,7 @@ public final class AdminService implements AdminHandler {
     /** Also serves the requests that are sent as a flag on this task, so that earlier versions respond to them. */
     private void reportStatus(AdminRequest request, Consumer<AdminResponse> reply) {
         if (request.isForStatus()) {
-            reply.accept(done(request, 0, Bytes.utf8(StatusText.write(status.get()))));
+            beforeStatus.execute(() -> reply.accept(done(request, 0, Bytes.utf8(StatusText.write(status.get())))));
         } else if (request.isForLease()) {
             reply.accept(parts.transfers().lease(request));
         } else {

@@ -127,7 +127,11 @@ final class OperatorRequests {
             }
         };
         if (request.isForStatus()) {
-            respondOffLoop(connection, request.id(), () -> status(caller, request.id()));
+            host.catalogRuntime()
+                    .fileChecks()
+                    .checkThen(
+                            host.storage()::writingNanos,
+                            () -> respondOffLoop(connection, request.id(), () -> status(caller, request.id())));
         } else if (request.isForLease()) {
             ifPermitted(
                     connection,

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.node;
 
+import dev.multipaxos.runtime.journal.FileChecks;
 import dev.multipaxos.NodeStatus.Role;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StopSafety;
@@ -71,6 +72,7 @@ public final class NodeRuntime<C, R> {
     private final NodeEnvironment environment;
     private final GroupRuntime<C, R> group;
     private final GroupAssembly assembly;
+    private final FileChecks fileChecks;
     private final NodeLoop loop;
     private final NodeThreads threads;
     private final Callbacks callbacks;
@@ -93,6 +95,8 @@ public final class NodeRuntime<C, R> {
         }
         this.assembly = group.assembly();
         assembly.admin().register(Task.ROTATE_KEYS, new KeyRotationRequests(this::finishKeyRotation));
+        this.fileChecks = new FileChecks(settings.storage(), assembly.storage(), assembly.mailbox());
+        assembly.admin().reportStatusBy(fileChecks::checkThen);
         this.loop = new NodeLoop(settings, group, environment.meters(), time, this::onLoopEnded);
         this.threads = new NodeThreads(
                 settings.node(), settings.stateMachine().getClass().getClassLoader());
@@ -120,6 +124,10 @@ public final class NodeRuntime<C, R> {
     /** {@return the port on which the node listens; 0 before it listens} */
     public int port() {
         return environment.port();
+    }
+
+    public FileChecks fileChecks() {
+        return fileChecks;
     }
 
     public NodeLoop loop() {
@@ -193,11 +201,15 @@ public final class NodeRuntime<C, R> {
         others.remove(settings.node());
         Bytes hello =
                 ClusterJoin.clientHello(settings.group(), assembly.identity().cluster());
+        CompletableFuture<Boolean> checked = new CompletableFuture<>();
+        fileChecks.checkThen(() -> checked.complete(true));
         return new StatusSurvey<>(settings.transport(), hello, parse)
                 .collect(others, timeoutNanos)
-                .thenApplyAsync(
-                        responses -> evaluate.apply(Stream.concat(Stream.of(own.get()), responses.stream())
-                                .toList()),
+                .thenCombineAsync(
+                        checked.completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS),
+                        (responses, isChecked) -> evaluate.apply(
+                                Stream.concat(isChecked ? Stream.of(own.get()) : Stream.empty(), responses.stream())
+                                        .toList()),
                         by::execute);
     }
 
@@ -309,8 +321,25 @@ public final class NodeRuntime<C, R> {
         if (!released) {
             released = true;
             environment.storeLifecycle().close();
-            settings.storage().close();
+            closeStorage();
             LOG.info("node {} is closed", settings.node());
+        }
+    }
+
+    private void closeStorage() {
+        StopReason why = group.stopReason();
+        boolean isInterrupted = Thread.interrupted(); // An interrupt would close the files.
+        try {
+            if (why != null && why.cause() == null) {
+                settings.storage().recordEnd();
+            }
+        } catch (StorageException e) {
+            LOG.warn("node {} could not record the end of its journal, so it will start as after a crash", settings.node(), e);
+        } finally {
+            settings.storage().close();
+            if (isInterrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 
@@ -325,7 +354,7 @@ public final class NodeRuntime<C, R> {
         assembly.transfers().ended();
         assembly.snapshotJob().ended();
         environment.storeLifecycle().close();
-        settings.storage().close();
+        closeStorage();
     }
 
     /**

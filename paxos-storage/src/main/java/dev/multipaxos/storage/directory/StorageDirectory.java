@@ -1,5 +1,6 @@
 package dev.multipaxos.storage.directory;
 
+import java.nio.ByteBuffer;
 import java.util.Comparator;
 import dev.multipaxos.storage.format.BoundsTracker;
 import dev.multipaxos.bytes.Bytes;
@@ -50,7 +51,7 @@ public final class StorageDirectory {
     public static final String OMITTED = "it holds records but " + Manifest.FILE + " does not list it, so "
             + Manifest.FILE + " is an old copy or this file is from another directory";
 
-    private static final String REWRITTEN = "{}: was deleted or changed by another program, and is written again";
+    private static final String REWRITTEN = "{}: is missing, corrupt or stale, and is written again";
 
     private static final Logger LOG = LoggerFactory.getLogger(StorageDirectory.class);
 
@@ -133,6 +134,7 @@ public final class StorageDirectory {
     /** Opens the locked directory, and returns true if this call formatted it. */
     public boolean open(int node, Bytes bootstrapRecord) throws IOException {
         keyring.choose();
+        restoreFromCopies();
         boolean formatted = !disk.list().contains(IdentityFile.FILE);
         if (formatted) {
             checkUnused(disk.list());
@@ -166,6 +168,9 @@ public final class StorageDirectory {
         long boots = Math.max(listed.bootCount(), new BootCountScanner(disk, found).last(listed.segments()));
         identityFile = found;
 
+        if (names.contains(ClosedFile.FILE)) {
+            disk.delete(ClosedFile.FILE); // Writing the manifest makes this durable.
+        }
         removeOrphans(disk.list(), listed);
         diskReserve.open();
         if (!identity.whole()) {
@@ -179,22 +184,16 @@ public final class StorageDirectory {
     }
 
     /**
-     * Opens the locked directory only to read what is left of its journal, and writes nothing. The segments are found
-     * by their headers, so the manifest may be lost or stale.
+     * Opens the locked directory only to read what is left of its journal, and accepts any loss. The segments are
+     * found by their headers, so the manifest may be lost or stale.
      */
     public void salvage(int node, Bytes bootstrapRecord) throws IOException {
         keyring.choose();
+        restoreFromCopies();
         IdentityFile found = IdentityFile.decode(identityFile(disk, IdentityFile.FORMAT).read());
         checkOwner(found, node, bootstrapRecord);
-        Manifest listed = Manifest.first(found.storageId(), 0);
-        try {
-            listed = readManifest();
-        } catch (NoSuchFileException | StorageException e) {
-            if (e instanceof StorageException named && named.code() != Code.DAMAGED) {
-                throw e;
-            }
-            LOG.warn("{}: is lost, so the segments are ordered by their headers", disk.describe(Manifest.FILE));
-        }
+        RedundantFile.Content content = manifestFile(disk).readUnlessLost();
+        Manifest listed = content == null ? Manifest.first(found.storageId(), 0) : Manifest.decode(content);
         List<String> names = disk.list();
         finishCopies(names, listed);
         List<SegmentHeader> left = new ArrayList<>();
@@ -226,7 +225,10 @@ public final class StorageDirectory {
 
     /** {@return the identity of a directory, without opening the storage; null if the directory is not formatted} */
     public static @Nullable IdentityFile owner(Disk disk) throws IOException {
-        if (!disk.list().contains(IdentityFile.FILE)) {
+        ClosedFile copies = ClosedFile.read(disk);
+        if (copies != null) {
+            return copies.identity();
+        } else if (!disk.list().contains(IdentityFile.FILE)) {
             return null;
         }
         RedundantFile.Content identity = identityFile(disk, IdentityFile.FORMAT).read();
@@ -268,6 +270,17 @@ public final class StorageDirectory {
     public void recordEnd(long position, long lastBatch, int lastCrc) throws IOException {
         Manifest next = manifest().durableTo(position);
         write(next.bounded(bounds.of(next, lastBatch, lastCrc)));
+        new ClosedFile(owner(), manifest()).write(disk, diskReserve);
+    }
+
+    private void restoreFromCopies() throws IOException {
+        ClosedFile copies = ClosedFile.read(disk);
+        if (copies != null) {
+            restore(
+                    manifestFile(disk).readUnlessLost(),
+                    identityFile(disk, IdentityFile.FORMAT).readUnlessLost(),
+                    copies);
+        }
     }
 
     /**
@@ -276,11 +289,11 @@ public final class StorageDirectory {
      * @throws StorageException if another process has opened the directory
      */
     public void restoreMetadata() throws IOException {
-        RedundantFile.Content listed = null;
-        RedundantFile.Content identity = null;
+        RedundantFile.Content listed;
+        RedundantFile.Content identity;
         try {
-            listed = readIfIntact(manifestFile());
-            identity = readIfIntact(identityFile(disk, IdentityFile.FORMAT));
+            listed = manifestFile(disk).readUnlessLost();
+            identity = identityFile(disk, IdentityFile.FORMAT).readUnlessLost();
         } catch (IOException e) {
             LOG.debug("{}: the metadata files could not be checked", path(), e); // The next check tries again.
             return;
@@ -289,27 +302,28 @@ public final class StorageDirectory {
         if (found != null && (found.storageId() != owner().storageId() || found.bootCount() > manifest().bootCount())) {
             throw StorageErrors.takenOver(path());
         }
-        if (!manifest().equals(found)) {
-            LOG.warn(REWRITTEN, disk.describe(Manifest.FILE));
-            write(manifest());
-        }
-        if (identity == null || !identity.payload().equals(owner().encode())) {
+        restore(listed, identity, new ClosedFile(owner(), manifest()));
+    }
+
+    private void restore(
+            RedundantFile.@Nullable Content listed, RedundantFile.@Nullable Content identity, ClosedFile current)
+            throws IOException {
+        if (differs(identity, current.identity().encode())) {
             LOG.warn(REWRITTEN, disk.describe(IdentityFile.FILE));
-            write(owner());
+            write(current.identity());
+        }
+        if (differs(listed, current.manifest().encode())) {
+            LOG.warn(REWRITTEN, disk.describe(Manifest.FILE));
+            write(current.manifest());
         }
     }
 
-    private static RedundantFile.@Nullable Content readIfIntact(RedundantFile file) throws IOException {
-        try {
-            RedundantFile.Content content = file.read();
-            return content.whole() ? content : null;
-        } catch (NoSuchFileException | StorageException e) {
-            return null;
-        }
+    private static boolean differs(RedundantFile.@Nullable Content found, ByteBuffer payload) {
+        return found == null || !found.whole() || !found.payload().rewind().equals(payload);
     }
 
     private void write(Manifest next) throws IOException {
-        manifestFile().write(next.encode(), diskReserve);
+        manifestFile(disk).write(next.encode(), diskReserve);
         manifest = next;
     }
 
@@ -371,7 +385,7 @@ public final class StorageDirectory {
             file.sync(true);
         }
         disk.syncDirectory();
-        manifestFile().write(Manifest.first(fresh.storageId(), segment).encode());
+        manifestFile(disk).write(Manifest.first(fresh.storageId(), segment).encode());
         write(fresh);
         LOG.info("{}: formatted for node {}, storage id {}", path(), node, Long.toHexString(fresh.storageId()));
     }
@@ -549,21 +563,22 @@ public final class StorageDirectory {
         return Segment.isName(TailCopy.finished(name))
                 || name.equals(Manifest.FILE)
                 || name.equals(Manifest.FILE + RedundantFile.TEMPORARY)
+                || TailCopy.finished(name).equals(ClosedFile.FILE)
                 || name.equals(DiskReserve.FILE)
                 || name.equals(DiskReserve.FILE + RedundantFile.TEMPORARY)
                 || name.equals(IdentityFile.FILE + RedundantFile.TEMPORARY);
     }
 
-    private static RedundantFile identityFile(Disk disk, int format) {
+    static RedundantFile identityFile(Disk disk, int format) {
         return new RedundantFile(disk, IdentityFile.FILE, IdentityFile.MAGIC, format);
     }
 
-    private RedundantFile manifestFile() {
+    static RedundantFile manifestFile(Disk disk) {
         return new RedundantFile(disk, Manifest.FILE, Manifest.MAGIC, Manifest.FORMAT);
     }
 
     private Manifest readManifest() throws IOException {
-        RedundantFile.Content content = manifestFile().read();
+        RedundantFile.Content content = manifestFile(disk).read();
         return Manifest.decode(content);
     }
 

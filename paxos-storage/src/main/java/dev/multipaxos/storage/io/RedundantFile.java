@@ -1,5 +1,7 @@
 package dev.multipaxos.storage.io;
 
+import dev.multipaxos.spi.StorageException;
+import java.nio.file.NoSuchFileException;
 import dev.multipaxos.storage.disk.Disk;
 import dev.multipaxos.storage.disk.DiskFile;
 import java.io.IOException;
@@ -78,6 +80,20 @@ public final class RedundantFile {
             int format = pages.getShort(at + 8) & 0xFFFF;
             pages.position(at + HEAD_BYTES).limit(at + HEAD_BYTES + pages.getInt(at + 12));
             return new Content(path, pages.slice().order(ByteOrder.LITTLE_ENDIAN), first && second, format);
+        }
+    }
+
+    /** {@return the content; null if the file is missing or both copies are unusable} */
+    public @Nullable Content readUnlessLost() throws IOException {
+        try {
+            return read();
+        } catch (NoSuchFileException e) {
+            return null;
+        } catch (StorageException e) {
+            if (e.code() != StorageException.Code.DAMAGED) {
+                throw e;
+            }
+            return null;
         }
     }
 

@@ -4,6 +4,7 @@ import static dev.multipaxos.storage.Fixture.FOUNDING;
 import static dev.multipaxos.storage.Fixture.NODE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage.Identity;
 import dev.multipaxos.spi.SnapshotStore;
@@ -71,7 +72,7 @@ class GoldenTest {
     void a_directory_of_format_2_opens(@TempDir Path temp) throws Exception {
         String target = System.getProperty(WRITE);
         if (target != null) {
-            write(Path.of(target));
+            write(Path.of(target), false);
         }
         copy("format-2", temp);
         try (FileStorage storage = FileStorage.at(temp).withSegmentBytes(Fixture.SEGMENT_BYTES)) {
@@ -117,6 +118,23 @@ class GoldenTest {
         }
     }
 
+    /** The manifest has bounds and records the end, and {@code CLOSED} holds a copy of it. */
+    @Test
+    void a_closed_directory_opens_without_its_manifest_and_a_segment(@TempDir Path temp) throws Exception {
+        String target = System.getProperty(WRITE);
+        if (target != null) {
+            write(Path.of(target, "closed"), true);
+        }
+        copy("closed", temp);
+        Files.delete(temp.resolve(Segment.name(segments(temp).get(0))));
+        Files.delete(temp.resolve(Manifest.FILE));
+        try (FileStorage storage = FileStorage.at(temp).withSegmentBytes(Fixture.SEGMENT_BYTES)) {
+            Fixture.TolerantVisitor visitor = Fixture.startToleratingCorruption(storage);
+            assertThat(visitor.lost).contains(new Fixture.Lost(1, 1, 17, 5, NODE));
+            assertThat(storage.trimmedUpTo(1)).isEqualTo(17);
+        }
+    }
+
     private static void writeEncrypted(Path directory, Keys keys) throws StorageException {
         for (String key : List.of("2025", "2026")) { // the second run copies the last records of the first run
             keys.current = key;
@@ -139,7 +157,7 @@ class GoldenTest {
         return Manifest.decode(content).segments();
     }
 
-    private static void write(Path directory) throws StorageException {
+    private static void write(Path directory, boolean recordsEnd) throws StorageException {
         FileStorage storage = FileStorage.on(new FileSystemDisk(directory), Runnable::run, Fixture.ids(1))
                 .withSegmentBytes(Fixture.SEGMENT_BYTES);
         try (storage) {
@@ -157,6 +175,10 @@ class GoldenTest {
                 storage.trim(group, 14, end, 0);
             }
             storage.idle();
+            if (recordsEnd) {
+                Stored.of(2, 20, 7_000).appendTo(storage);
+                storage.recordEnd();
+            }
         }
     }
 

@@ -427,9 +427,14 @@ class RotMatrixTest {
         mustCover(directory, tolerantVisitor, directory.markLeft(name, Objects.requireNonNull(files.get(name))), what);
         try (FileStorage storage = directory.on(new RecordedDisk(disk.files()), Runnable::run, ids)) {
             Fixture.TolerantVisitor again = Fixture.startToleratingCorruption(storage);
-            tolerantVisitor.found.add(next);
+            assertThat(again.found.remove(again.found.size() - 1)).isEqualTo(next);
             assertThat(again.found).as("%s, again", what).isEqualTo(tolerantVisitor.found);
-            assertThat(again.lost).as("%s, again", what).isEqualTo(tolerantVisitor.lost);
+            // The bounds of a gap grow with the journal, so a later start may report more slots.
+            assertThat(again.lost)
+                    .as("%s, again", what)
+                    .usingRecursiveFieldByFieldElementComparatorIgnoringFields("slotTo")
+                    .containsAll(tolerantVisitor.lost);
+            mustCover(directory, again, directory.markLeft(name, Objects.requireNonNull(files.get(name))), what);
         } catch (StorageException stop) {
             throw new AssertionError(what + ", again: " + stop, stop);
         }
@@ -447,7 +452,7 @@ class RotMatrixTest {
             } else if (directory.positions.get(i) < mark) {
                 assertThat(tolerantVisitor.lost)
                         .as("%s: %s is lost", what, record)
-                        .anyMatch(lost -> lost.covers(record));
+                        .anyMatch(lost -> record.slotTo() == 0 ? lost.group() == record.group() : lost.covers(record));
             }
         }
         assertThat(at).as("%s: all recovered records are unchanged", what).isEqualTo(found.size());

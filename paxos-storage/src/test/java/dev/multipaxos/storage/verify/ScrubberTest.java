@@ -221,14 +221,13 @@ class ScrubberTest {
     }
 
     @Test
-    void files_that_are_deleted_during_a_scrub_are_not_reported() {
+    void files_that_another_program_deletes_during_a_scrub_are_reported() {
         List<String> sealed = sealed();
         storage.scrubStep(); // opens the first segment
         sealed.forEach(disk::remove);
-        snapshots(disk).forEach(disk::remove);
         round();
         round();
-        assertThat(reported.isClean()).isTrue();
+        assertThat(reported.isClean()).isFalse();
     }
 
     @Test

@@ -1,0 +1,55 @@
+package dev.multipaxos.runtime.journal;
+
+import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.spi.DurableStorage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongSupplier;
+
+/**
+ * Lets the storage check its files before the member reports its status, so that no member is declared safe to stop
+ * with a file that has just vanished. The check runs on the storage thread, and its findings reach the event loop before
+ * the waiting actions run. The list of waiting actions is owned by the event loop.
+ */
+public final class FileChecks {
+    /** A status does not wait for a write that has already taken this long, because it must report a hanging disk. */
+    private static final long WRITING_NANOS_MAX = 100_000_000;
+
+    private static final int WAITING_MAX = 64;
+
+    private final DurableStorage storage;
+    private final JournalQueue journal;
+    private final Mailbox<?> mailbox;
+    private final List<Runnable> waiting = new ArrayList<>();
+
+    public FileChecks(DurableStorage storage, JournalQueue journal, Mailbox<?> mailbox) {
+        this.storage = storage;
+        this.journal = journal;
+        this.mailbox = mailbox;
+    }
+
+    /** Runs an action on the event loop after a check, or at once if the member has stopped. Any thread. */
+    public void checkThen(Runnable action) {
+        checkThen(journal::writingNanos, action);
+    }
+
+    /** Works like {@link #checkThen(Runnable)}, for a storage thread that other groups use too. */
+    public void checkThen(LongSupplier writingNanos, Runnable action) {
+        if (writingNanos.getAsLong() > WRITING_NANOS_MAX || !mailbox.add(loop -> enqueue(action))) {
+            action.run();
+        }
+    }
+
+    private void enqueue(Runnable action) {
+        if (waiting.size() == WAITING_MAX) {
+            action.run();
+            return;
+        }
+        waiting.add(action);
+        journal.addSlowTask(() -> {
+            storage.checkFiles();
+            mailbox.add(loop -> waiting.remove(0).run());
+        });
+        journal.flush();
+    }
+}
