@@ -37,27 +37,15 @@ class DataDirectoryRemediesTest extends RemedyTestBase {
 
     @ParameterizedTest
     @EnumSource(names = {"NODE", "HOST"})
-    void a_removed_snapshot_is_put_back_or_its_member_is_replaced(Kind kind) throws IOException {
+    void removed_snapshots_need_no_action(Kind kind) throws IOException {
         GrownCluster cluster = grown(kind);
-        Machine first = cluster.machine(1);
-        cluster.start(2, 3);
-        List<Path> snapshots = files(first.data, ".snap");
+        List<Path> snapshots = files(cluster.machine(1).data, ".snap");
+        assertThat(snapshots).isNotEmpty();
         for (Path snapshot : snapshots) {
-            Files.move(snapshot, cluster.path("away-" + snapshot.getFileName()));
-        }
-        assertThat(cluster.failedStart(1)).contains("Put it back");
-        for (Path snapshot : snapshots) {
-            Files.move(cluster.path("away-" + snapshot.getFileName()), snapshot);
-        }
-        cluster.start(1);
-        cluster.assertWhole(1, 2, 3);
-
-        first.stop();
-        for (Path snapshot : files(first.data, ".snap")) {
             Files.delete(snapshot);
         }
-        cluster.replace(1, 4, cluster.failedStart(1));
-        cluster.assertWhole(2, 3, 4);
+        cluster.start(1, 2, 3);
+        cluster.assertWhole(1, 2, 3);
     }
 
     @ParameterizedTest

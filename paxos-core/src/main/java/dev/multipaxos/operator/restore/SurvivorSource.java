@@ -151,12 +151,28 @@ public final class SurvivorSource implements RestoreSource {
      * member's votes, because those votes may be for values that were never chosen.
      */
     private SnapshotStore.@Nullable Id newest(SnapshotStore snapshots, long needed, Votes votes) throws IOException {
-        SnapshotStore.Id counts = snapshots.latest(group);
-        SnapshotStore.Id onTrial = snapshots.onTrial(group);
+        SnapshotStore.Id counts = intact(snapshots, true);
+        SnapshotStore.Id onTrial = intact(snapshots, false);
         long slot = counts == null ? 0 : counts.slot();
         boolean isLess =
                 slot < needed || (onTrial != null && onTrial.slot() > Math.min(votes.chosenUpTo, votes.lastFrom(slot)));
         return isLess && onTrial != null ? onTrial : counts;
+    }
+
+    /** {@return the newest verified or unverified snapshot; null if there is none, or if it is corrupt} */
+    private SnapshotStore.@Nullable Id intact(SnapshotStore snapshots, boolean isVerified) throws IOException {
+        try {
+            SnapshotStore.Id id = isVerified ? snapshots.latest(group) : snapshots.onTrial(group);
+            if (id != null) {
+                open(id).close();
+            }
+            return id;
+        } catch (StorageException e) {
+            if (e.code() != StorageException.Code.DAMAGED) {
+                throw e;
+            }
+            return null; // The storage has logged the file. The other snapshot, the log or a store may have the state.
+        }
     }
 
     /**

@@ -106,7 +106,13 @@ final class StateRestorer {
                     settings.node(),
                     isOwnStore ? "ends at slot " + held : "is lost",
                     trimmedUpTo);
-        } else if (held < trimmedUpTo) {
+        } else if (held < trimmedUpTo && !usesStore()) {
+            LOG.warn(
+                    "node {}: {}; the state up to slot {} must come from the retained log or from the other members",
+                    settings.node(),
+                    withoutSnapshot(opened),
+                    trimmedUpTo);
+        } else if (held < trimmedUpTo) { // An empty store may be the wrong one, for example after a failed mount.
             throw new StorageException(
                     StorageException.Code.MISSING_FILE,
                     "the log of group " + settings.group() + " was trimmed up to slot " + trimmedUpTo
@@ -120,6 +126,11 @@ final class StateRestorer {
         return new StateAtStart(held, Snapshots.View.NONE);
     }
 
+    /** {@return whether the state is in a store} A witness may run on the directory of a member that had one. */
+    private boolean usesStore() throws StorageException {
+        return execution.isDurable() || new RecordedStores(settings.storage()).has(RecordedStores.NODE);
+    }
+
     /** {@return why the node lacks its state, given that it has no usable snapshot} */
     private String withoutSnapshot(long opened) {
         if (execution.isDurable()) {
@@ -127,10 +138,9 @@ final class StateRestorer {
                     + ", and no local snapshot can replace it";
         }
         // The directory of an earlier version does not record that a group had a store.
-        return advice == ReplacementAdvice.NODE
-                ? "its snapshot cannot be used"
-                : "its snapshot cannot be used (if store(…) or GroupType.stored(…) was removed from the configuration,"
-                        + " add it again)";
+        return "its snapshot is missing or cannot be used (if "
+                + (advice == ReplacementAdvice.NODE ? "a DurableStateMachine" : "store(…) or GroupType.stored(…)")
+                + " was removed from the configuration, add it again)";
     }
 
     /**

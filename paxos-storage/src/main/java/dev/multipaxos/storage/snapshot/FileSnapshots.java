@@ -564,11 +564,11 @@ public final class FileSnapshots implements SnapshotStore {
         }
     }
 
-    /** {@return the usable verified snapshots of all groups} */
+    /** {@return the usable snapshots of all groups} */
     public synchronized List<Id> whole() {
         List<Id> ids = new ArrayList<>();
         for (Stored stored : all) {
-            if (stored.id != null && stored.problem == null && stored.name.kind() == Kind.COUNTS) {
+            if (stored.id != null && stored.problem == null && isInUse(stored)) {
                 ids.add(stored.id);
             }
         }

@@ -8,8 +8,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies a snapshot for as long as it is the group's latest snapshot. When a newer snapshot becomes the latest, the
- * task ends at its next step. The task therefore delays the deletion of the old snapshot by at most one step.
+ * Verifies a snapshot for as long as it is the group's latest verified or unverified snapshot. When a newer snapshot
+ * replaces it, the task ends at its next step. The task therefore delays the deletion of the old snapshot by at most
+ * one step.
  */
 final class SnapshotScrub implements ScrubTask {
     private final SnapshotStore store;
@@ -27,7 +28,7 @@ final class SnapshotScrub implements ScrubTask {
     @Override
     public long step() throws StorageException {
         try {
-            if (!id.equals(store.latest(id.group()))) {
+            if (!id.equals(store.onTrial(id.group())) && !id.equals(store.latest(id.group()))) {
                 return 0;
             }
             if (reader == null) {

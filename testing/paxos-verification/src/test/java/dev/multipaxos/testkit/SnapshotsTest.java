@@ -262,7 +262,7 @@ class SnapshotsTest {
     }
 
     @Test
-    void a_start_reports_the_missing_file_if_the_log_is_trimmed_and_the_snapshot_is_gone() throws StorageException {
+    void a_sole_member_does_not_start_if_the_log_is_trimmed_and_the_snapshot_is_gone() throws StorageException {
         PaxosNode<Long, Long> node = single.start(1);
         increment(node);
         long slot = node.snapshot().join();
@@ -279,9 +279,9 @@ class SnapshotsTest {
 
         assertThatThrownBy(() -> single.start(1, without))
                 .isInstanceOf(PaxosException.StartFailed.class)
-                .hasMessageContaining("MISSING_FILE")
-                .hasMessageContaining("trimmed up to slot " + slot)
-                .hasMessageContaining("Put it back");
+                .hasMessageContaining("DAMAGED")
+                .hasMessageContaining("has lost records or the snapshot, and no other member has them")
+                .hasMessageContaining("Restore the directory to its previous state");
     }
 
     @Test

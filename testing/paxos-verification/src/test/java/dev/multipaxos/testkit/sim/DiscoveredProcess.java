@@ -33,6 +33,7 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,6 +77,17 @@ class DiscoveredProcess<C, R> {
             boolean forgetsRefusal,
             AddressNetwork network,
             SplittableRandom random) {
+        this(config, bind, application, network, random, options -> options.forgetRefusal = forgetsRefusal);
+    }
+
+    /** Starts a process whose options the caller has adjusted. */
+    DiscoveredProcess(
+            Config config,
+            String bind,
+            Application<C, R> application,
+            AddressNetwork network,
+            SplittableRandom random,
+            Consumer<MemberOptions> adjustment) {
         this.application = application;
         this.config = config;
         this.isHost = application.machine() == null;
@@ -99,8 +111,8 @@ class DiscoveredProcess<C, R> {
         options.timing = application.timing();
         options.limits = application.limits();
         options.retention = TRIMS_OFTEN;
-        options.forgetRefusal = forgetsRefusal;
         options.groupsMax = 100;
+        adjustment.accept(options);
         guarded(() -> {
             discovery =
                     ClusterDiscovery.begin(new ClusterDiscovery.Settings("process", options, false, false), network);

@@ -1,0 +1,263 @@
+package dev.multipaxos.testkit.sim;
+
+import dev.multipaxos.testkit.sim.DataDirectory.Damage;
+import dev.multipaxos.testkit.sim.DataDirectory.FileKind;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.SplittableRandom;
+
+/** One run of {@link DamagedFilesTest}. The seed selects everything that the {@link Case} leaves open. */
+final class DamageScenario {
+    /** The time within which a running member must replace a file that has vanished or changed its size. */
+    private static final Duration REPAIR_TIME = Duration.ofSeconds(20);
+
+    private static final int COMMANDS_PER_SEGMENT = LedgerMember.SEGMENT_BYTES / Ledger.COMMAND_BYTES;
+    private static final int LARGE_BYTES = 70_000; // A host stores a snapshot of this size as a file.
+
+    /** A cell of the matrix. */
+    record Case(boolean isHost, boolean isEncrypted, FileKind file, Damage damage, boolean isRunning, boolean isOnAll) {
+        @Override
+        public String toString() {
+            return (isHost ? "hosts-" : "nodes-") + (isEncrypted ? "encrypted-" : "plain-") + file + "-" + damage
+                    + (isRunning ? "-running" : "-stopped") + (isOnAll ? "-all" : "-one");
+        }
+    }
+
+    private final Case what;
+    private final SplittableRandom random;
+    private final boolean hasUnverified;
+    private final boolean isScrubbed;
+    private final LedgerCluster cluster;
+    private List<SimulatedDisk> backup = List.of();
+    private boolean canPutBack;
+
+    DamageScenario(Case what, long seed) {
+        this.what = what;
+        this.random = new SplittableRandom(seed * 31 + what.toString().hashCode());
+        this.hasUnverified = random.nextBoolean() || what.file() == FileKind.UNVERIFIED_SNAPSHOT;
+        this.isScrubbed = random.nextBoolean();
+        boolean isLarge = random.nextBoolean() || what.file() == FileKind.VERIFIED_SNAPSHOT;
+        this.cluster = new LedgerCluster(new LedgerMember.Setup(
+                what.isHost(),
+                what.isEncrypted(),
+                isLarge ? LARGE_BYTES : 0,
+                new AddressNetwork(Duration.ZERO),
+                random.split()));
+        cluster.note("unverified snapshot: " + hasUnverified + ", scrubbed: " + isScrubbed + ", large: " + isLarge);
+    }
+
+    // ---- the rule
+
+    /** {@return whether the member can notice the damage while it still has everything in memory} */
+    private boolean isNoticedInTime() {
+        boolean keepsSize = what.damage() == Damage.ZERO_PAGE || what.damage() == Damage.ROLL_BACK;
+        return what.isRunning() && (!keepsSize || isScrubbed);
+    }
+
+    /** {@return whether a damaged member can still tell what it has promised, and its votes in undecided slots} */
+    private boolean votesSurvive() {
+        return isNoticedInTime()
+                || what.damage() == Damage.DUPLICATE
+                || switch (what.file()) {
+                    case ACTIVE_SEGMENT -> false;
+                    // Later batches repeat a node's promise. An idle group of a host writes no later batch.
+                    case SEALED_SEGMENT -> !what.isHost();
+                    // These files say which segments and which member to expect. They hold their content twice.
+                    case MANIFEST, IDENTITY -> what.damage() == Damage.ZERO_PAGE;
+                    default -> true;
+                };
+    }
+
+    /** {@return whether some member still has every acknowledged command} */
+    private boolean stateSurvives() {
+        return !what.isOnAll()
+                || isNoticedInTime()
+                || what.damage() == Damage.DUPLICATE
+                || switch (what.file()) {
+                    case ACTIVE_SEGMENT, SEALED_SEGMENT -> false;
+                    case VERIFIED_SNAPSHOT -> hasUnverified && !what.isHost(); // Hosts have no unverified ones.
+                    default -> true;
+                };
+    }
+
+    // ---- the run
+
+    void run() throws IOException {
+        createHistory();
+        List<LedgerMember> shuffled = List.copyOf(cluster.members);
+        int first = random.nextInt(3);
+        LedgerMember victim = shuffled.get(first);
+        List<LedgerMember> victims = what.isOnAll() ? shuffled : List.of(victim);
+        if (what.isRunning()) {
+            damageRunning(victims);
+        } else if (what.isOnAll() || random.nextBoolean()) {
+            damageStopped(victims);
+        } else {
+            damageLastWitness(victim, shuffled.get((first + 1) % 3), shuffled.get((first + 2) % 3));
+        }
+        expectHealing("the damage");
+        canPutBack = false;
+
+        cluster.replace(cluster.members.get((first + 1) % 3));
+        expectHealing("a new member has joined");
+        for (int i = 0; i < 3; i++) {
+            restart(List.of(cluster.members.get(i)));
+            expectHealing("the restart of one member");
+        }
+        restart(cluster.members);
+        expectHealing("the restart of all members");
+    }
+
+    /** Runs the cluster until each directory has every kind of file, and earlier versions of them. */
+    private void createHistory() throws IOException {
+        write(3 * COMMANDS_PER_SEGMENT);
+        snapshot();
+        write(3 * COMMANDS_PER_SEGMENT + random.nextInt(COMMANDS_PER_SEGMENT));
+        snapshot();
+        restart(cluster.members); // This verifies the snapshots.
+        cluster.check(cluster.heals(), "the cluster does not restart without damage");
+        write(COMMANDS_PER_SEGMENT + random.nextInt(COMMANDS_PER_SEGMENT));
+        if (hasUnverified) {
+            snapshot();
+        }
+        write(1 + random.nextInt(COMMANDS_PER_SEGMENT));
+        for (int left = 4 * COMMANDS_PER_SEGMENT; left > 0 && !allHaveTheFile(); left--) {
+            write(1);
+        }
+        backup = List.of(cluster.members.get(0).directory.disk.copy());
+    }
+
+    private boolean allHaveTheFile() throws IOException {
+        for (LedgerMember member : cluster.members) {
+            if (member.directory.filesOf(what.file()).isEmpty()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private void write(int commands) throws IOException {
+        boolean needsVersions = what.damage() == Damage.ROLL_BACK || what.damage() == Damage.DUPLICATE;
+        for (int left = commands; left > 0; left--) {
+            for (LedgerMember member : cluster.members) {
+                if (needsVersions && left % 8 == 1) {
+                    member.directory.remember();
+                }
+            }
+            cluster.check(cluster.write(cluster.members.get(0)), "a command fails without damage");
+        }
+    }
+
+    private void snapshot() {
+        cluster.members.forEach(member -> cluster.await(member.snapshot()));
+    }
+
+    private void restart(List<LedgerMember> members) {
+        boolean isOrderly = random.nextBoolean();
+        cluster.note((isOrderly ? "restart " : "kill and start ")
+                + members.stream().map(member -> member.address).toList());
+        members.forEach(member -> member.stop(isOrderly));
+        cluster.pass(Duration.ofMillis(100));
+        members.forEach(LedgerMember::start);
+    }
+
+    private void damage(List<LedgerMember> victims) throws IOException {
+        for (LedgerMember member : victims) {
+            cluster.note(member.address + ": " + member.directory.damage(what.file(), what.damage(), random));
+        }
+    }
+
+    private void damageRunning(List<LedgerMember> victims) throws IOException {
+        damage(victims);
+        if (isScrubbed || random.nextBoolean()) { // The scrubber reads only sealed segments.
+            cluster.note("a segment is written");
+            for (int i = 0; i < COMMANDS_PER_SEGMENT; i++) {
+                cluster.write(cluster.members.get(i % 3));
+            }
+        }
+        if (isScrubbed) {
+            cluster.members.forEach(LedgerMember::scrub);
+        }
+        cluster.pass(REPAIR_TIME);
+        if (random.nextBoolean() && cluster.failed().isEmpty()) {
+            restart(cluster.members); // The repair must have reached the disks without any further cause.
+        }
+    }
+
+    private void damageStopped(List<LedgerMember> victims) throws IOException {
+        // After a crash, a journal that has lost its end looks like one whose last writes never happened.
+        boolean isOrderly = random.nextBoolean() || what.file() == FileKind.ACTIVE_SEGMENT;
+        cluster.note(isOrderly ? "an orderly stop" : "a kill");
+        victims.forEach(member -> member.stop(isOrderly));
+        damage(victims);
+        canPutBack = true;
+        cluster.pass(Duration.ofMillis(100));
+        victims.forEach(LedgerMember::start);
+    }
+
+    /** Damages the only running member that has voted for the last commands. */
+    private void damageLastWitness(LedgerMember victim, LedgerMember absent, LedgerMember lagging) throws IOException {
+        cluster.note(lagging.address + " misses commands, and then " + absent.address + " is down");
+        lagging.stop(true);
+        for (int left = 3; left > 0 || victim.directory.filesOf(what.file()).isEmpty(); left--) {
+            cluster.check(cluster.write(victim), "a command fails without damage");
+        }
+        absent.stop(true);
+        damageStopped(List.of(victim));
+        lagging.start();
+        cluster.write(lagging);
+        absent.start();
+    }
+
+    /** Checks the rule, and follows the advice of the members that have stopped. */
+    private void expectHealing(String after) throws IOException {
+        for (int attempt = 0; !cluster.heals(); attempt++) {
+            cluster.check(!votesSurvive() || !stateSurvives(), "the cluster does not heal by itself after " + after);
+            cluster.check(attempt < 3, "the advice does not help after " + after);
+            List<LedgerMember> failed = cluster.failed();
+            if (failed.size() == 1 && (stateSurvives() || othersServe())) {
+                cluster.check(advises(failed.get(0), "replace"), "a member stops without the advice to replace it");
+                cluster.replace(failed.get(0));
+            } else {
+                recover();
+            }
+        }
+    }
+
+    private boolean othersServe() {
+        return cluster.members.stream().filter(cluster::write).count() == 2;
+    }
+
+    private void recover() throws IOException {
+        cluster.check(what.isOnAll(), "the damage of one member has stopped the cluster");
+        cluster.check(
+                cluster.members.stream().anyMatch(member -> advises(member, "restore a backup", "recover")),
+                "the cluster cannot serve, and no member says what to do");
+        cluster.members.forEach(member -> cluster.note("stop " + member.report()));
+        cluster.members.forEach(member -> member.stop(false));
+        List<SimulatedDisk> disks =
+                cluster.members.stream().map(member -> member.directory.disk).toList();
+        if (cluster.recover(disks, !stateSurvives())) {
+            return;
+        }
+        cluster.check(
+                !what.file().name().endsWith("SEGMENT") || what.isHost(),
+                "recover refuses all directories, although they have a snapshot");
+        if (canPutBack) {
+            cluster.note("put the files back");
+            for (LedgerMember member : cluster.members) {
+                member.directory.putBack();
+                member.start();
+            }
+        } else {
+            cluster.check(cluster.recover(backup, true), "the backup is refused");
+        }
+    }
+
+    private static boolean advises(LedgerMember member, String... anyOf) {
+        String report = member.report().toLowerCase(Locale.ROOT);
+        return List.of(anyOf).stream().anyMatch(report::contains);
+    }
+}

@@ -1,0 +1,215 @@
+package dev.multipaxos.testkit.sim;
+
+import static java.util.stream.Collectors.joining;
+
+import dev.multipaxos.Member;
+import dev.multipaxos.Membership;
+import dev.multipaxos.NodeHealth;
+import dev.multipaxos.Timing;
+import dev.multipaxos.operator.Restoration;
+import dev.multipaxos.operator.RestoredGroup;
+import dev.multipaxos.storage.FileStorage;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+
+/** Three {@link LedgerMember}s in simulated time, their application, and the procedures of their operator. */
+final class LedgerCluster {
+    private static final Duration TICK = Timing.defaults().tick();
+    private static final int IDLE_TICKS = 10;
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    final List<LedgerMember> members = new ArrayList<>();
+    private final LedgerMember.Setup setup;
+    private final Map<Integer, Long> acknowledged = new LinkedHashMap<>(); // The slot of each command.
+    private final List<String> history = new ArrayList<>();
+    private List<String> addresses = List.of();
+    private int lastNumber;
+    private int generation;
+    private long ticks;
+
+    LedgerCluster(LedgerMember.Setup setup) {
+        this.setup = setup;
+        newMachines();
+        members.forEach(LedgerMember::start);
+        check(within(PATIENCE, this::isWhole), "the cluster does not bootstrap");
+        if (setup.isHost()) {
+            await(members.get(0).createGroup());
+        }
+    }
+
+    private void newMachines() {
+        generation++;
+        addresses = IntStream.range(0, 3)
+                .mapToObj(i -> "m" + generation + i + ":1")
+                .toList();
+        members.clear();
+        addresses.forEach(address -> members.add(new LedgerMember(address, addresses, setup)));
+    }
+
+    // ---- time
+
+    private void tick() {
+        setup.network().pass(TICK);
+        boolean isIdleDue = ++ticks % IDLE_TICKS == 0;
+        do {
+            for (LedgerMember member : members) {
+                member.step(isIdleDue);
+            }
+            isIdleDue = false;
+        } while (setup.network().deliver());
+    }
+
+    void pass(Duration time) {
+        within(time, () -> false);
+    }
+
+    private boolean within(Duration time, BooleanSupplier condition) {
+        for (long left = time.dividedBy(TICK); left > 0 && !condition.getAsBoolean(); left--) {
+            tick();
+        }
+        return condition.getAsBoolean();
+    }
+
+    void await(CompletableFuture<?> call) {
+        check(within(PATIENCE, call::isDone), "a call does not end");
+        call.join();
+    }
+
+    // ---- the application
+
+    /** Proposes a command at a running member. That member must then have every acknowledged command. */
+    boolean write(LedgerMember at) {
+        if (at.process() == null) {
+            return false;
+        }
+        int number = ++lastNumber;
+        CompletableFuture<Long> call = at.propose(number);
+        within(PATIENCE, () -> call.isDone() || at.hasFailed());
+        if (!call.isDone() || call.isCompletedExceptionally()) {
+            return false;
+        }
+        acknowledged.put(number, call.join());
+        check(at.hasFailed() || hasAll(at), "silent loss: " + at.address + " serves without acknowledged commands");
+        return true;
+    }
+
+    private boolean hasAll(LedgerMember member) {
+        return member.numbers().stream()
+                .filter(acknowledged::containsKey)
+                .toList()
+                .equals(List.copyOf(acknowledged.keySet()));
+    }
+
+    private boolean isWhole() {
+        List<DiscoveredProcess<String, Long>> running = members.stream()
+                .map(LedgerMember::process)
+                .filter(Objects::nonNull)
+                .toList();
+        return running.size() == members.size()
+                && AutomaticCluster.isWhole(running)
+                && running.stream().noneMatch(process -> process.health().has(NodeHealth.Reason.GROUPS_REBUILDING));
+    }
+
+    List<LedgerMember> failed() {
+        return members.stream().filter(LedgerMember::hasFailed).toList();
+    }
+
+    /** {@return whether all members become ready, serve a command, and have all acknowledged commands} */
+    boolean heals() {
+        return becomes(this::isWhole)
+                && members.stream().allMatch(member -> write(member) || write(member))
+                && becomes(() -> members.stream().allMatch(this::hasAll));
+    }
+
+    private boolean becomes(BooleanSupplier condition) {
+        return within(PATIENCE, () -> ticks % IDLE_TICKS == 0 && (!failed().isEmpty() || condition.getAsBoolean()))
+                && failed().isEmpty();
+    }
+
+    // ---- the operator
+
+    /** Replaces a member as the guide says for {@code cluster(…)}: restarts it with an empty directory. */
+    void replace(LedgerMember member) {
+        note("replace " + member.report());
+        member.stop(false);
+        LedgerMember successor = new LedgerMember(member.address, addresses, setup);
+        members.set(members.indexOf(member), successor);
+        successor.start();
+    }
+
+    /**
+     * Starts a new cluster from the best of some directories, like {@code paxos recover --allow-incomplete}.
+     *
+     * @param mayLose whether the recovery may report the loss of acknowledged commands
+     * @return false if every directory is refused
+     */
+    boolean recover(List<SimulatedDisk> disks, boolean mayLose) throws IOException {
+        List<SimulatedDisk> usable = new ArrayList<>();
+        long bestSlot = 0;
+        for (SimulatedDisk disk : disks) {
+            try (Restoration restoration = Restoration.ofSurvivor(setup.storage(disk.copy()))) {
+                long slot = slotOf(restoration);
+                note("recover offers slot " + slot + ": " + restoration.trouble());
+                usable.add(slot > bestSlot ? 0 : usable.size(), disk);
+                bestSlot = Math.max(bestSlot, slot);
+            } catch (IOException e) {
+                note("recover refuses a directory: " + e);
+            }
+        }
+        if (bestSlot == 0) {
+            return false;
+        }
+        List<FileStorage> survivors =
+                usable.stream().map(disk -> setup.storage(disk.copy())).toList();
+        try (Restoration restoration =
+                setup.isHost() ? Restoration.ofSurvivingHosts(survivors) : Restoration.ofSurvivor(survivors.get(0))) {
+            long slot = slotOf(restoration);
+            boolean loses = acknowledged.values().removeIf(its -> its > slot);
+            check(mayLose || !loses, "the recovery ends at slot " + slot + ", although the disks have more");
+            check(
+                    !loses || restoration.groups().stream().noneMatch(its -> its.state() == RestoredGroup.State.COMPLETE),
+                    "silent loss: the recovery reports a group as complete");
+            acknowledged.replaceAll((number, its) -> Math.min(its, slot));
+            newMachines();
+            Membership membership = Membership.of(IntStream.range(0, 3)
+                    .mapToObj(i -> new Member(i + 1, addresses.get(i)))
+                    .toList());
+            for (int i = 0; i < 3; i++) {
+                FileStorage storage = setup.storage(members.get(i).directory.disk);
+                restoration.allowIncomplete().allowInconsistent().restore(i + 1, membership, "recovered", storage);
+            }
+        }
+        members.forEach(LedgerMember::start);
+        return true;
+    }
+
+    private long slotOf(Restoration restoration) {
+        return setup.isHost()
+                ? restoration.groups().stream()
+                        .mapToLong(RestoredGroup::slot)
+                        .max()
+                        .orElse(0)
+                : restoration.slot();
+    }
+
+    // ---- reports
+
+    void note(String event) {
+        history.add(ticks * TICK.toMillis() + " ms: " + event);
+    }
+
+    void check(boolean holds, String otherwise) {
+        if (!holds) {
+            throw new AssertionError(otherwise + "\n" + String.join("\n", history) + "\nat " + ticks * TICK.toMillis()
+                    + " ms:\n" + members.stream().map(LedgerMember::report).collect(joining("\n")));
+        }
+    }
+}
