@@ -255,7 +255,9 @@ public final class MemoryDisk implements Disk {
             beforeNextRename = null;
             first.run();
         }
-        content(names, from);
+        if (!names.containsKey(from)) {
+            throw new NoSuchFileException(from);
+        }
         name(map -> {
             Content moved = map.remove(from);
             if (moved != null) {

@@ -34,6 +34,9 @@ abstract class Chaos<P extends SimulatedProcess> {
     private SplittableRandom random;
     private int strikes;
 
+    /** Whether half of the strikes of {@link Fault#ROT} delete a file. */
+    boolean deletesFiles;
+
     /** Creates an injector for the faults that are both in {@code scheduled} and selected for the run. */
     Chaos(
             SimulatedCluster<P> simulation,
@@ -140,6 +143,14 @@ abstract class Chaos<P extends SimulatedProcess> {
         simulation.nodes().forEach(each -> down(each, true));
         if (swarm.has(Fault.CLOCK_JUMP)) {
             simulation.nodes().forEach(each -> each.clock().skip(Timing.SESSION_TIMEOUT.multipliedBy(2)));
+        }
+    }
+
+    final void rot(P node) {
+        if (deletesFiles && random.nextBoolean()) {
+            node.disk().loseFile(random);
+        } else {
+            node.disk().rot(random);
         }
     }
 

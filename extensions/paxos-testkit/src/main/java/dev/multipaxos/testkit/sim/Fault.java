@@ -62,7 +62,7 @@ public enum Fault {
      * changes survives.
      */
     REORDERED_NAMES,
-    /** A bit of stored data flips, or a sector is zeroed. */
+    /** A bit of stored data flips, a sector is zeroed, or a journal segment or a snapshot file is deleted. */
     ROT,
     /** A disk acknowledges a write but never performs it. The page cache hides the missing write for a while. */
     LOST_WRITE,

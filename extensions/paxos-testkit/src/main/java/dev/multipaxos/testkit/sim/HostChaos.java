@@ -145,7 +145,7 @@ final class HostChaos<H extends SimulatedHost> extends Chaos<H> {
             host.disk.loseNextWrite(random().split(), fault == Fault.MISDIRECTED_WRITE);
             return;
         }
-        host.disk.rot(random());
+        rot(host);
         if (host.isUp() && random().nextBoolean()) {
             host.scrub();
         }

@@ -60,6 +60,7 @@ final class HostSimulation implements SimulationRun {
         calls.plan();
         world.forEachGroup(group -> addClient(group, calls));
         chaos = new HostChaos<>(world, swarm, config, calls);
+        chaos.deletesFiles = Swarm.deletesFiles(seed);
         chaos.plan();
         world.pass(Duration.ofMillis(millis));
         recover();

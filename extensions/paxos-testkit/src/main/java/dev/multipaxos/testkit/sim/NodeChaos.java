@@ -228,7 +228,7 @@ final class NodeChaos extends Chaos<SimulatedNode> {
 
     private void damageOf(Fault fault, SimulatedNode node) {
         if (fault == Fault.ROT) {
-            node.disk().rot(random());
+            rot(node);
         } else {
             SplittableRandom itsRandom = random().split();
             boolean misdirects = fault == Fault.MISDIRECTED_WRITE;

@@ -77,6 +77,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
         this.impostorFaults = new ImpostorFaults(this, swarm, invariantChecker);
         this.foreignState = new ForeignStateFaults(this, swarm);
         this.chaos = new NodeChaos(this, swarm, config, random.split());
+        chaos.deletesFiles = Swarm.deletesFiles(seed);
         this.clients = new Clients(this, swarm, random.split(), invariantChecker, config.commandsMax());
         this.restarts = random.split();
         this.rollout = workload instanceof TwoReleases<?, ?> releases

@@ -61,6 +61,7 @@ final class SimulatedDisk implements Disk {
     private boolean misdirects; // whether the lost write lands elsewhere
     private boolean shows; // whether the power fails as soon as data after the lost write is durable
     private int showsIn; // the number of fsyncs between the lost write and that power loss
+    private final List<String> lostFiles = new ArrayList<>();
     private boolean damaged;
     private boolean found;
 
@@ -192,6 +193,27 @@ final class SimulatedDisk implements Disk {
             }
             at -= file.damageableTo();
         }
+    }
+
+    /**
+     * Deletes a segment or a snapshot, as another program might. A process that has the file open can go on using it,
+     * and a power loss may bring the file back.
+     */
+    void loseFile(SplittableRandom random) {
+        List<String> files = names.keySet().stream()
+                .filter(name -> isSegment(name) || (name.startsWith("snapshot-") && !name.endsWith(".new")))
+                .toList();
+        if (!files.isEmpty()) {
+            String name = files.get(random.nextInt(files.size()));
+            change(map -> map.remove(name));
+            lostFiles.add(name);
+            damaged = true;
+        }
+    }
+
+    /** {@return the files that {@link #loseFile} has deleted} */
+    List<String> lostFiles() {
+        return List.copyOf(lostFiles);
     }
 
     /** Makes the disk acknowledge the next write but drop it, or write it to the wrong place. */

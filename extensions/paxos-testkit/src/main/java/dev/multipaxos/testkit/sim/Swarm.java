@@ -312,6 +312,14 @@ record Swarm(
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 5)).nextBoolean();
     }
 
+    /**
+     * Decides whether {@link Fault#ROT} also deletes files. The decision is made in the same way as {@link
+     * #hasLeadershipTransfers}.
+     */
+    static boolean deletesFiles(long seed) {
+        return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 43)).nextBoolean();
+    }
+
     /** Decides whether the run has zones. The decision is made in the same way as {@link #hasLeadershipTransfers}. */
     private static boolean hasZones(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 17)).nextInt(8) == 0;

@@ -187,8 +187,12 @@ final class DamageScenario {
     }
 
     private void damageStopped(List<LedgerMember> victims) throws IOException {
-        // After a crash, a journal that has lost its end looks like one whose last writes never happened.
-        boolean isOrderly = random.nextBoolean() || what.file() == FileKind.ACTIVE_SEGMENT;
+        boolean isOrderly = switch (what.file()) {
+            // After a crash, a journal that has lost its end looks like one whose last writes never happened.
+            case ACTIVE_SEGMENT -> true;
+            case SPARE_SEGMENT -> false; // An orderly stop deletes the spare segments.
+            default -> random.nextBoolean();
+        };
         cluster.note(isOrderly ? "an orderly stop" : "a kill");
         victims.forEach(member -> member.stop(isOrderly));
         damage(victims);

@@ -9,10 +9,13 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the faults that the simulated disk injects, and checks that a cluster tolerates these faults. */
@@ -52,6 +55,23 @@ class DiskFaultsTest {
         }
         assertThat(coverage.count(Situation.SCRUB_FOUND_DAMAGE)).isGreaterThan(2);
         assertThat(coverage.count(Situation.DAMAGE_REPAIRED)).isPositive();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'nodes=3..5', 5000", "'groups=1..3', 3000"})
+    void a_cluster_survives_the_deletion_of_segments_and_snapshots(String members, int events) {
+        SimulationConfig config = SimulationConfig.parse(members + ",force=ROT,faults=ROT+KILL,unbounded=0");
+        Set<String> kinds = new TreeSet<>();
+        for (long seed = 1_000_001; seed <= 1_000_100 && kinds.size() < 2; seed++) {
+            if (Swarm.deletesFiles(seed)) {
+                Simulation simulation = new Simulation(seed, config);
+                simulation.run(events);
+                for (SimulatedProcess member : simulation.cluster().nodes()) {
+                    member.disk().lostFiles().forEach(file -> kinds.add(file.substring(0, file.indexOf('-'))));
+                }
+            }
+        }
+        assertThat(kinds).containsExactly("journal", "snapshot");
     }
 
     @Test
