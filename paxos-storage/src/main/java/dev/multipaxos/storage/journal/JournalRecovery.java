@@ -244,6 +244,9 @@ public final class JournalRecovery {
             return skipLostHeader(scan, start, limit);
         }
         long end = start + scan.batchBytes();
+        if (visitor instanceof SkippingVisitor skipping) {
+            skipping.at(positionOf(start));
+        }
         mark = Math.max(mark, scan.syncedUpTo());
         scan.readMarks(marks);
         directory.bounds().add(marks, positionOf(end));
