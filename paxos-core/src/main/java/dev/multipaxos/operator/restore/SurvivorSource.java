@@ -1,5 +1,6 @@
 package dev.multipaxos.operator.restore;
 
+import dev.multipaxos.util.SettlingVisitor;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
@@ -65,6 +66,7 @@ public final class SurvivorSource implements RestoreSource {
     public static SurvivorSource open(DurableStorage storage, SurvivingStores stores) throws IOException {
         BootstrapConfig bootstrapConfig = bootstrapConfigOf(storage);
         int node = storage.node();
+        storage.salvage();
         long storageId = storage.open(node, Objects.requireNonNull(storage.foundingRecord()))
                 .storageId();
         try {
@@ -151,12 +153,28 @@ public final class SurvivorSource implements RestoreSource {
      * member's votes, because those votes may be for values that were never chosen.
      */
     private SnapshotStore.@Nullable Id newest(SnapshotStore snapshots, long needed, Votes votes) throws IOException {
-        SnapshotStore.Id counts = snapshots.latest(group);
-        SnapshotStore.Id onTrial = snapshots.onTrial(group);
+        SnapshotStore.Id counts = intact(snapshots, true);
+        SnapshotStore.Id onTrial = intact(snapshots, false);
         long slot = counts == null ? 0 : counts.slot();
         boolean isLess =
                 slot < needed || (onTrial != null && onTrial.slot() > Math.min(votes.chosenUpTo, votes.lastFrom(slot)));
         return isLess && onTrial != null ? onTrial : counts;
+    }
+
+    /** {@return the newest verified or unverified snapshot; null if there is none, or if it is corrupt} */
+    private SnapshotStore.@Nullable Id intact(SnapshotStore snapshots, boolean isVerified) throws IOException {
+        try {
+            SnapshotStore.Id id = isVerified ? snapshots.latest(group) : snapshots.onTrial(group);
+            if (id != null) {
+                open(id).close();
+            }
+            return id;
+        } catch (StorageException e) {
+            if (e.code() != StorageException.Code.DAMAGED) {
+                throw e;
+            }
+            return null; // The storage has logged the file. The other snapshot, the log or a store may have the state.
+        }
     }
 
     /**
@@ -206,7 +224,7 @@ public final class SurvivorSource implements RestoreSource {
     }
 
     /** Collects the slots that the journal has records for. */
-    private final class Votes implements DurableStorage.RecordVisitor {
+    private final class Votes implements SettlingVisitor {
         private SlotRanges slots = SlotRanges.EMPTY;
         private SlotRanges lost = SlotRanges.EMPTY;
         private long chosenUpTo;
@@ -238,6 +256,7 @@ public final class SurvivorSource implements RestoreSource {
 
         private void note(long slot, Value value) {
             slots = slots.with(slot, slot);
+            lost = lost.without(slot, slot);
             top = Math.max(top, slot);
             stampMillis = value instanceof Value.Batch batch ? Math.max(stampMillis, batch.stampMillis()) : stampMillis;
         }
@@ -249,6 +268,11 @@ public final class SurvivorSource implements RestoreSource {
                 // The lost records may include the last vote in these slots.
                 lost = lost.with(Math.max(1, slotFrom), slotTo);
             }
+        }
+
+        @Override
+        public SlotRanges settled(int of) {
+            return slots.without(0, installed).without(chosenUpTo + 1, Long.MAX_VALUE);
         }
 
         long lastFrom(long base) {

@@ -255,7 +255,9 @@ public final class MemoryDisk implements Disk {
             beforeNextRename = null;
             first.run();
         }
-        content(names, from);
+        if (!names.containsKey(from)) {
+            throw new NoSuchFileException(from);
+        }
         name(map -> {
             Content moved = map.remove(from);
             if (moved != null) {
@@ -270,7 +272,9 @@ public final class MemoryDisk implements Disk {
         if (deletesFail) {
             throw new IOException("operation not permitted");
         }
-        content(names, name);
+        if (!names.containsKey(name)) {
+            throw new NoSuchFileException(name);
+        }
         name(map -> map.remove(name));
     }
 
