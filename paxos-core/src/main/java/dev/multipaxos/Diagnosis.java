@@ -131,7 +131,8 @@ final class Diagnosis {
                     what + (away.isEmpty() ? "" : ", and " + noun + "s " + away + " are unreachable"),
                     away.isEmpty()
                             ? "An election may be in progress; if the problem persists, compare which"
-                                    + " peers each member can reach"
+                                    + " peers each member can reach. If the logs of a majority report lost records,"
+                                    + " recover the cluster (docs/guide/recovery.md)"
                             : "Start those " + noun + "s, or check the network and search the log for refused"
                                     + " connections");
         } else if (host == null && !away.isEmpty()) { // A host reports HOSTS_UNREACHABLE instead.

@@ -84,7 +84,9 @@ final class HostDiagnosis {
                 problem(
                         groups,
                         "without a leader",
-                        "Check that a majority of each group's hosts is reachable, and that the group has not stopped there");
+                        "Check that a majority of each group's hosts is reachable, and that the group has not stopped"
+                                + " there. If the logs of a majority report lost records, recover the cluster"
+                                + " (docs/guide/recovery.md)");
             case GROUPS_HANGING -> problem(groups, "stalled", threadDump);
             case STATE_MACHINE_HANGS ->
                 problem(groups, "stalled, and no apply thread is left for the other groups", threadDump);

@@ -66,7 +66,8 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
                     "`restore` has not read the last " + restored.unreadBytes() + " of the "
                             + id.bytes() + " bytes of another member's snapshot of slot " + id.slot()
                             + ", so the state may be incomplete. Start the node again with a new state machine: it then"
-                            + " catches up from the log instead. To prevent this, make `restore` read to the end of the stream");
+                            + " catches up from the log instead. To prevent this, make `restore` read to the end of the"
+                            + " stream");
         }
         settle(id);
         return restored;
