@@ -13,7 +13,7 @@ final class DamageScenario {
     /** The time within which a running member must replace a file that has vanished or changed its size. */
     private static final Duration REPAIR_TIME = Duration.ofSeconds(20);
 
-    private static final int COMMANDS_PER_SEGMENT = LedgerMember.SEGMENT_BYTES / Ledger.COMMAND_BYTES;
+    private static final int COMMANDS_PER_SEGMENT = DamagedMember.SEGMENT_BYTES / NumberList.COMMAND_BYTES;
     private static final int LARGE_BYTES = 70_000; // A host stores a snapshot of this size as a file.
 
     /** A cell of the matrix. */
@@ -29,7 +29,7 @@ final class DamageScenario {
     private final SplittableRandom random;
     private final boolean hasUnverified;
     private final boolean isScrubbed;
-    private final LedgerCluster cluster;
+    private final DamagedCluster cluster;
     private List<SimulatedDisk> backup = List.of();
     private boolean canPutBack;
 
@@ -39,7 +39,7 @@ final class DamageScenario {
         this.hasUnverified = random.nextBoolean() || what.file() == FileKind.UNVERIFIED_SNAPSHOT;
         this.isScrubbed = random.nextBoolean();
         boolean isLarge = random.nextBoolean() || what.file() == FileKind.VERIFIED_SNAPSHOT;
-        this.cluster = new LedgerCluster(new LedgerMember.Setup(
+        this.cluster = new DamagedCluster(new DamagedMember.Setup(
                 what.isHost(),
                 what.isEncrypted(),
                 isLarge ? LARGE_BYTES : 0,
@@ -86,10 +86,10 @@ final class DamageScenario {
 
     void run() throws IOException {
         createHistory();
-        List<LedgerMember> shuffled = List.copyOf(cluster.members);
+        List<DamagedMember> shuffled = List.copyOf(cluster.members);
         int first = random.nextInt(3);
-        LedgerMember victim = shuffled.get(first);
-        List<LedgerMember> victims = what.isOnAll() ? shuffled : List.of(victim);
+        DamagedMember victim = shuffled.get(first);
+        List<DamagedMember> victims = what.isOnAll() ? shuffled : List.of(victim);
         if (what.isRunning()) {
             damageRunning(victims);
         } else if (what.isOnAll() || random.nextBoolean()) {
@@ -130,7 +130,7 @@ final class DamageScenario {
     }
 
     private boolean allHaveTheFile() throws IOException {
-        for (LedgerMember member : cluster.members) {
+        for (DamagedMember member : cluster.members) {
             if (member.directory.filesOf(what.file()).isEmpty()) {
                 return false;
             }
@@ -141,7 +141,7 @@ final class DamageScenario {
     private void write(int commands) throws IOException {
         boolean needsVersions = what.damage() == Damage.ROLL_BACK || what.damage() == Damage.DUPLICATE;
         for (int left = commands; left > 0; left--) {
-            for (LedgerMember member : cluster.members) {
+            for (DamagedMember member : cluster.members) {
                 if (needsVersions && left % 8 == 1) {
                     member.directory.remember();
                 }
@@ -154,22 +154,22 @@ final class DamageScenario {
         cluster.members.forEach(member -> cluster.await(member.snapshot()));
     }
 
-    private void restart(List<LedgerMember> members) {
+    private void restart(List<DamagedMember> members) {
         boolean isOrderly = random.nextBoolean();
         cluster.note((isOrderly ? "restart " : "kill and start ")
                 + members.stream().map(member -> member.address).toList());
         members.forEach(member -> member.stop(isOrderly));
         cluster.pass(Duration.ofMillis(100));
-        members.forEach(LedgerMember::start);
+        members.forEach(DamagedMember::start);
     }
 
-    private void damage(List<LedgerMember> victims) throws IOException {
-        for (LedgerMember member : victims) {
+    private void damage(List<DamagedMember> victims) throws IOException {
+        for (DamagedMember member : victims) {
             cluster.note(member.address + ": " + member.directory.damage(what.file(), what.damage(), random));
         }
     }
 
-    private void damageRunning(List<LedgerMember> victims) throws IOException {
+    private void damageRunning(List<DamagedMember> victims) throws IOException {
         damage(victims);
         if (isScrubbed || random.nextBoolean()) { // The scrubber reads only sealed segments.
             cluster.note("a segment is written");
@@ -178,7 +178,7 @@ final class DamageScenario {
             }
         }
         if (isScrubbed) {
-            cluster.members.forEach(LedgerMember::scrub);
+            cluster.members.forEach(DamagedMember::scrub);
         }
         cluster.pass(REPAIR_TIME);
         if (random.nextBoolean() && cluster.failed().isEmpty()) {
@@ -186,7 +186,7 @@ final class DamageScenario {
         }
     }
 
-    private void damageStopped(List<LedgerMember> victims) throws IOException {
+    private void damageStopped(List<DamagedMember> victims) throws IOException {
         boolean isOrderly = switch (what.file()) {
             // After a crash, a journal that has lost its end looks like one whose last writes never happened.
             case ACTIVE_SEGMENT -> true;
@@ -198,11 +198,11 @@ final class DamageScenario {
         damage(victims);
         canPutBack = true;
         cluster.pass(Duration.ofMillis(100));
-        victims.forEach(LedgerMember::start);
+        victims.forEach(DamagedMember::start);
     }
 
     /** Damages the only running member that has voted for the last commands. */
-    private void damageLastWitness(LedgerMember victim, LedgerMember absent, LedgerMember lagging) throws IOException {
+    private void damageLastWitness(DamagedMember victim, DamagedMember absent, DamagedMember lagging) throws IOException {
         cluster.note(lagging.address + " misses commands, and then " + absent.address + " is down");
         lagging.stop(true);
         for (int left = 3; left > 0 || victim.directory.filesOf(what.file()).isEmpty(); left--) {
@@ -220,7 +220,7 @@ final class DamageScenario {
         for (int attempt = 0; !cluster.heals(); attempt++) {
             cluster.check(!votesSurvive() || !stateSurvives(), "the cluster does not heal by itself after " + after);
             cluster.check(attempt < 3, "the advice does not help after " + after);
-            List<LedgerMember> failed = cluster.failed();
+            List<DamagedMember> failed = cluster.failed();
             if (failed.size() == 1 && (stateSurvives() || othersServe())) {
                 cluster.check(advises(failed.get(0), "replace"), "a member stops without the advice to replace it");
                 cluster.replace(failed.get(0));
@@ -251,7 +251,7 @@ final class DamageScenario {
                 "recover refuses all directories, although they have a snapshot");
         if (canPutBack) {
             cluster.note("put the files back");
-            for (LedgerMember member : cluster.members) {
+            for (DamagedMember member : cluster.members) {
                 member.directory.putBack();
                 member.start();
             }
@@ -260,7 +260,7 @@ final class DamageScenario {
         }
     }
 
-    private static boolean advises(LedgerMember member, String... anyOf) {
+    private static boolean advises(DamagedMember member, String... anyOf) {
         String report = member.report().toLowerCase(Locale.ROOT);
         return List.of(anyOf).stream().anyMatch(report::contains);
     }

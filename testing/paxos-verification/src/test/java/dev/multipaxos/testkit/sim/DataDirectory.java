@@ -107,7 +107,7 @@ final class DataDirectory {
         @Override
         public void encryptedRecord(
                 String file, long offset, int group, int kind, long slotFrom, long slotTo, int bytes, String keyId) {
-            if (bytes >= Ledger.COMMAND_BYTES && slotTo > trimmed.getOrDefault(group, 0L)) {
+            if (bytes >= NumberList.COMMAND_BYTES && slotTo > trimmed.getOrDefault(group, 0L)) {
                 firstUncovered = Math.min(firstUncovered, segments.indexOf(file));
             }
         }

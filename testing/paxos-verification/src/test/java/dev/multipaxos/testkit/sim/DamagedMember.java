@@ -21,9 +21,9 @@ import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
-/** A machine that runs a {@link Ledger} on a node or a host. It records why its process has stopped. */
-final class LedgerMember {
-    static final String GROUP = "ledger";
+/** A machine that runs a {@link NumberList} on a node or a host. It records why its process has stopped. */
+final class DamagedMember {
+    static final String GROUP = "numbers";
     static final int SEGMENT_BYTES = 32 << 10;
 
     private static final Duration DEADLINE = Duration.ofSeconds(10);
@@ -44,8 +44,8 @@ final class LedgerMember {
 
     /** What the members of a cluster have in common. */
     record Setup(boolean isHost, boolean isEncrypted, int paddingBytes, AddressNetwork network, SplittableRandom random) {
-        GroupType<Ledger, String, Long> type() {
-            return GroupType.of("ledgers", name -> new Ledger(paddingBytes), Codec.utf8(), Codec.int64());
+        GroupType<NumberList, String, Long> type() {
+            return GroupType.of("numbers", name -> new NumberList(paddingBytes), Codec.utf8(), Codec.int64());
         }
 
         FileStorage storage(SimulatedDisk disk) {
@@ -65,12 +65,12 @@ final class LedgerMember {
     final String address;
     private final List<String> list;
     private final Setup setup;
-    private final GroupType<Ledger, String, Long> type;
+    private final GroupType<NumberList, String, Long> type;
     private @Nullable DiscoveredProcess<String, Long> process;
     private @Nullable FileStorage storage;
     private @Nullable Throwable failure;
 
-    LedgerMember(String address, List<String> list, Setup setup) {
+    DamagedMember(String address, List<String> list, Setup setup) {
         this.address = address;
         this.list = list;
         this.setup = setup;
@@ -81,7 +81,7 @@ final class LedgerMember {
         failure = null;
         FileStorage files = setup.storage(directory.disk);
         storage = files;
-        Ledger machine = setup.isHost() ? null : new Ledger(setup.paddingBytes());
+        NumberList machine = setup.isHost() ? null : new NumberList(setup.paddingBytes());
         guarded(() -> process = new DiscoveredProcess<>(
                 new Config(address, list, "", directory.disk, true),
                 address,
@@ -121,7 +121,7 @@ final class LedgerMember {
     private void guarded(HostThreads.Work work) {
         try {
             work.run();
-            HostedGroup<Ledger, String, Long> replica = replica();
+            HostedGroup<NumberList, String, Long> replica = replica();
             failure = replica != null && replica.failure() != null
                     ? replica.failure()
                     : process == null ? null : process.refusal();
@@ -141,7 +141,7 @@ final class LedgerMember {
         }
     }
 
-    private @Nullable HostedGroup<Ledger, String, Long> replica() {
+    private @Nullable HostedGroup<NumberList, String, Long> replica() {
         return setup.isHost() && process != null && process.hasId()
                 ? process.host().calls().find(type, GROUP)
                 : null;
@@ -161,10 +161,10 @@ final class LedgerMember {
     /** {@return the numbers that the state machine has executed; empty if it is not running} */
     List<Integer> numbers() {
         if (process != null && !setup.isHost()) {
-            return ((Ledger) requireNonNull(process.application.machine())).numbers;
+            return ((NumberList) requireNonNull(process.application.machine())).numbers;
         }
-        HostedGroup<Ledger, String, Long> replica = replica();
-        HostedGroup.Open<Ledger, String, Long> open = replica == null ? null : replica.running();
+        HostedGroup<NumberList, String, Long> replica = replica();
+        HostedGroup.Open<NumberList, String, Long> open = replica == null ? null : replica.running();
         return open == null ? List.of() : open.machine().numbers;
     }
 
@@ -174,7 +174,7 @@ final class LedgerMember {
 
     CompletableFuture<Long> propose(int number) {
         DiscoveredProcess<String, Long> running = requireNonNull(process);
-        String command = Ledger.command(number);
+        String command = NumberList.command(number);
         return setup.isHost()
                 ? running.host()
                         .calls()

@@ -20,14 +20,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
-/** Three {@link LedgerMember}s in simulated time, their application, and the procedures of their operator. */
-final class LedgerCluster {
+/** Three {@link DamagedMember}s in simulated time, their application, and the procedures of their operator. */
+final class DamagedCluster {
     private static final Duration TICK = Timing.defaults().tick();
     private static final int IDLE_TICKS = 10;
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-    final List<LedgerMember> members = new ArrayList<>();
-    private final LedgerMember.Setup setup;
+    final List<DamagedMember> members = new ArrayList<>();
+    private final DamagedMember.Setup setup;
     private final Map<Integer, Long> acknowledged = new LinkedHashMap<>(); // The slot of each command.
     private final List<String> history = new ArrayList<>();
     private List<String> addresses = List.of();
@@ -35,10 +35,10 @@ final class LedgerCluster {
     private int generation;
     private long ticks;
 
-    LedgerCluster(LedgerMember.Setup setup) {
+    DamagedCluster(DamagedMember.Setup setup) {
         this.setup = setup;
         newMachines();
-        members.forEach(LedgerMember::start);
+        members.forEach(DamagedMember::start);
         check(within(PATIENCE, this::isWhole), "the cluster does not bootstrap");
         if (setup.isHost()) {
             await(members.get(0).createGroup());
@@ -51,7 +51,7 @@ final class LedgerCluster {
                 .mapToObj(i -> "m" + generation + i + ":1")
                 .toList();
         members.clear();
-        addresses.forEach(address -> members.add(new LedgerMember(address, addresses, setup)));
+        addresses.forEach(address -> members.add(new DamagedMember(address, addresses, setup)));
     }
 
     // ---- time
@@ -60,7 +60,7 @@ final class LedgerCluster {
         setup.network().pass(TICK);
         boolean isIdleDue = ++ticks % IDLE_TICKS == 0;
         do {
-            for (LedgerMember member : members) {
+            for (DamagedMember member : members) {
                 member.step(isIdleDue);
             }
             isIdleDue = false;
@@ -86,7 +86,7 @@ final class LedgerCluster {
     // ---- the application
 
     /** Proposes a command at a running member. That member must then have every acknowledged command. */
-    boolean write(LedgerMember at) {
+    boolean write(DamagedMember at) {
         if (at.process() == null) {
             return false;
         }
@@ -101,7 +101,7 @@ final class LedgerCluster {
         return true;
     }
 
-    private boolean hasAll(LedgerMember member) {
+    private boolean hasAll(DamagedMember member) {
         return member.numbers().stream()
                 .filter(acknowledged::containsKey)
                 .toList()
@@ -110,7 +110,7 @@ final class LedgerCluster {
 
     private boolean isWhole() {
         List<DiscoveredProcess<String, Long>> running = members.stream()
-                .map(LedgerMember::process)
+                .map(DamagedMember::process)
                 .filter(Objects::nonNull)
                 .toList();
         return running.size() == members.size()
@@ -118,8 +118,8 @@ final class LedgerCluster {
                 && running.stream().noneMatch(process -> process.health().has(NodeHealth.Reason.GROUPS_REBUILDING));
     }
 
-    List<LedgerMember> failed() {
-        return members.stream().filter(LedgerMember::hasFailed).toList();
+    List<DamagedMember> failed() {
+        return members.stream().filter(DamagedMember::hasFailed).toList();
     }
 
     /** {@return whether all members become ready, serve a command, and have all acknowledged commands} */
@@ -137,10 +137,10 @@ final class LedgerCluster {
     // ---- the operator
 
     /** Replaces a member as the guide says for {@code cluster(…)}: restarts it with an empty directory. */
-    void replace(LedgerMember member) {
+    void replace(DamagedMember member) {
         note("replace " + member.report());
         member.stop(false);
-        LedgerMember successor = new LedgerMember(member.address, addresses, setup);
+        DamagedMember successor = new DamagedMember(member.address, addresses, setup);
         members.set(members.indexOf(member), successor);
         successor.start();
     }
@@ -187,7 +187,7 @@ final class LedgerCluster {
                 restoration.allowIncomplete().allowInconsistent().restore(i + 1, membership, "recovered", storage);
             }
         }
-        members.forEach(LedgerMember::start);
+        members.forEach(DamagedMember::start);
         return true;
     }
 
@@ -209,7 +209,7 @@ final class LedgerCluster {
     void check(boolean holds, String otherwise) {
         if (!holds) {
             throw new AssertionError(otherwise + "\n" + String.join("\n", history) + "\nat " + ticks * TICK.toMillis()
-                    + " ms:\n" + members.stream().map(LedgerMember::report).collect(joining("\n")));
+                    + " ms:\n" + members.stream().map(DamagedMember::report).collect(joining("\n")));
         }
     }
 }
