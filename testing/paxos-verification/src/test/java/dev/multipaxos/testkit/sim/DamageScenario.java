@@ -222,7 +222,7 @@ final class DamageScenario {
             cluster.check(attempt < 3, "the advice does not help after " + after);
             List<DamagedMember> failed = cluster.failed();
             if (failed.size() == 1 && (stateSurvives() || othersServe())) {
-                cluster.check(advises(failed.get(0), "replace"), "a member stops without the advice to replace it");
+                cluster.check(advises(failed.get(0), "replace", "call retire("), "a member stops without the advice to replace it");
                 cluster.replace(failed.get(0));
             } else {
                 recover();
