@@ -38,6 +38,8 @@ final class LeakCheckExclusions {
             storage.journal.Journal *
             storage.format.BatchSummary *
             storage.format.SlotIndex *
+            storage.format.BoundsTracker groups starts
+            storage.journal.DirectoryCheck checksSinceLoss knownSnapshots
             storage.journal.JournalReader skipped
             storage.journal.Trimmer keepBytes
             # threads, sizes, and resources that are kept for reuse
@@ -67,6 +69,7 @@ final class LeakCheckExclusions {
             runtime.node.NodeServiceLink initialCommandBytesMax
             storage.journal.Batch chunks
             storage.snapshot.FileSnapshots all
+            storage.snapshot.FileSnapshots$Stored fileBytes
             storage.journal.JournalReader files
             storage.directory.DiskReserve size
             storage.directory.SpaceGauge *
