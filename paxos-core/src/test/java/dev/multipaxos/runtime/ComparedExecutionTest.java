@@ -98,7 +98,7 @@ class ComparedExecutionTest {
         assertThat(member.reported).extracting(IntervalDigest::commands).containsExactly(2L);
         member.execute(5, 5_000, new Command(Kind.APPLY, 7L << 20, 1, 1, Bytes.EMPTY));
         member.execute(6, 6_000);
-        assertThat(member.reported).hasSize(1);
+        assertThat(member.reported).extracting(IntervalDigest::commands).containsExactly(2L, 0L, 0L);
     }
 
     @Test
@@ -117,6 +117,8 @@ class ComparedExecutionTest {
             member.execute(6, 210);
         }
         assertThat(first.reported).extracting(IntervalDigest::upTo).containsExactly(4L, 5L);
-        assertThat(other.reported).containsExactly(first.reported.get(1));
+        assertThat(other.reported).extracting(IntervalDigest::commands).containsExactly(0L, 1L);
+        assertThat(other.reported.get(0).history()).isEqualTo(first.reported.get(0).history());
+        assertThat(other.reported.get(1)).isEqualTo(first.reported.get(1));
     }
 }

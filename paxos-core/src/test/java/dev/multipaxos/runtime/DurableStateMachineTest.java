@@ -192,7 +192,9 @@ class DurableStateMachineTest {
     }
 
     private static Execution<Bytes, Bytes> execution(FileCounter counter, Sessions sessions) {
-        return new Execution<>(counter, Codec.bytes(), Codec.bytes(), sessions);
+        Execution<Bytes, Bytes> execution = new Execution<>(counter, Codec.bytes(), Codec.bytes(), sessions);
+        execution.identity().bindTo(1, 1);
+        return execution;
     }
 
     private static void execute(Execution<Bytes, Bytes> execution, List<Value> log, long from, long to) {
@@ -236,6 +238,7 @@ class DurableStateMachineTest {
                     assertThat(counter.count).as("seed %d", seed).isEqualTo(steady.count);
                     assertThat(written(sessions)).as("seed %d", seed).isEqualTo(written(expected));
                     assertThat(counter.entries.keySet()).as("seed %d", seed).isEqualTo(steady.entries.keySet());
+                    assertThat(execution.history().digest()).isEqualTo(withoutCrash.history().digest());
                 }
             }
         }
@@ -272,6 +275,7 @@ class DurableStateMachineTest {
         execute(ahead, log, 101, 120);
         assertThat(other.count).isEqualTo(one.count);
         assertThat(written(restored)).isEqualTo(written(there));
+        assertThat(again.history().digest()).isEqualTo(ahead.history().digest());
     }
 
     @Test

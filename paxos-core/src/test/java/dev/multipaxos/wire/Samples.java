@@ -334,13 +334,16 @@ final class Samples {
     }
 
     ControlMessage.ReplicaDigest copyDigest() {
+        long upTo = slot();
         return new ControlMessage.ReplicaDigest(
-                slot(),
+                upTo,
                 random.nextLong(),
                 number(),
                 random.nextLong(),
                 bytes(4 * random.nextInt(4)),
-                random.nextBoolean() ? OptionalLong.empty() : OptionalLong.of(anyLong()));
+                random.nextBoolean() ? OptionalLong.empty() : OptionalLong.of(anyLong()),
+                random.nextBoolean() ? HistoryDigest.NONE : new HistoryDigest(1, upTo, anyLong()),
+                random.nextBoolean());
     }
 
     ControlMessage.ServiceRequest serviceRequest() {

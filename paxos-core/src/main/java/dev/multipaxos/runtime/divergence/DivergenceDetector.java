@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.divergence;
 
+import dev.multipaxos.runtime.execution.ExecutedHistory;
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.runtime.execution.IntervalDigest;
 import dev.multipaxos.runtime.loop.NodeLog;
@@ -21,7 +22,7 @@ import org.slf4j.Logger;
  * Detects replica divergence by comparing the members' digests, which are hashes of their results and state ({@code
  * docs/decisions/0043-copies-that-differ.md}). A member stops only if its digest differs from the digest of a majority.
  * Each member decides for itself whether to stop. If another member has diverged, this class only reports the
- * divergence. Owned by the event loop.
+ * divergence. {@link HistoryCheck} compares the executed commands. Owned by the event loop.
  */
 public final class DivergenceDetector {
     private static final Logger LOG = NodeLog.of(DivergenceDetector.class);
@@ -43,6 +44,13 @@ public final class DivergenceDetector {
     public interface Context {
         /** {@return the members that are not known to be witnesses} */
         Set<Integer> holders();
+
+        /** {@return whether this node knows of a chosen slot} */
+        boolean hasHistory();
+
+        boolean isConnected(int peer);
+
+        void send(int peer, ReplicaDigest digest);
 
         /** Sends a digest to all peers that support digests. */
         void broadcast(ReplicaDigest digest);
@@ -109,6 +117,7 @@ public final class DivergenceDetector {
     private final BuildFingerprint program;
     private final long timeoutNanos;
     private final Context context;
+    private final HistoryCheck historyCheck;
     private final TreeMap<Long, Round> rounds = new TreeMap<>(); // keyed by the last slot of the interval
     // the kinds of digest on which this node has agreed with a majority since its last start or restore
     private final Set<Part> agreed = EnumSet.noneOf(Part.class);
@@ -120,19 +129,24 @@ public final class DivergenceDetector {
      * Creates the detector.
      *
      * @param program the fingerprint of the code that this node runs
-     * @param timeoutNanos how long to wait for members that report no digest
+     * @param timeoutNanos how long to wait for members that report no digest; 0 if this node compares nothing
      */
-    public DivergenceDetector(int self, BuildFingerprint program, long timeoutNanos, Context context) {
+    public DivergenceDetector(int self, BuildFingerprint program, long timeoutNanos, ExecutedHistory history, Context context) {
         this.self = self;
         this.program = program;
         this.timeoutNanos = timeoutNanos;
         this.context = context;
+        this.historyCheck = new HistoryCheck(self, history, context);
     }
 
     /** Handles an interval that this node has executed. */
     public void onInterval(IntervalDigest interval, long nowNanos) {
         ReplicaDigest digest = interval.digest(program.id());
         context.broadcast(digest);
+        historyCheck.onReported(interval.history());
+        if (!digest.coversReplica()) {
+            return;
+        }
         Round round = round(interval.upTo());
         round.own = interval;
         round.ownNanos = nowNanos;
@@ -150,11 +164,22 @@ public final class DivergenceDetector {
 
     /** Handles another member's digest. */
     public void onDigest(int from, ReplicaDigest digest, long nowNanos) {
-        recordDigest(from, digest, round(digest.upTo()), nowNanos);
+        historyCheck.onDigest(from, digest);
+        if (digest.coversReplica()) {
+            recordDigest(from, digest, round(digest.upTo()), nowNanos);
+        }
+    }
+
+    /** Called when a peer has become reachable. */
+    public void onConnected(int peer) {
+        if (timeoutNanos > 0 && context.hasHistory()) {
+            historyCheck.onConnected(peer);
+        }
     }
 
     /** Evaluates each interval whose missing digests have not arrived within the timeout. */
     public void checkTimeouts(long nowNanos) {
+        historyCheck.poll();
         for (Round round : rounds.values()) {
             if (!round.judged && round.own != null && nowNanos - round.ownNanos >= timeoutNanos) {
                 round.judged = true;

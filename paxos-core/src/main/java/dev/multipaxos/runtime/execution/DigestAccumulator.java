@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.execution;
 
+import dev.multipaxos.wire.HistoryDigest;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.NodeLog;
@@ -81,10 +82,9 @@ public final class DigestAccumulator {
     }
 
     /** Ends the current interval at the given position. The next slot begins a new interval. */
-    void end(StateMachine.Context last) {
-        OptionalLong state = last.slot() == 0 ? OptionalLong.empty() : digest(last);
+    void end(StateMachine.Context last, HistoryDigest history) {
         boolean hasResults = isComplete && commands > 0;
-        if (hasResults || state.isPresent()) {
+        if (last.slot() > 0) {
             ended.accept(new IntervalDigest(
                     from,
                     last.slot(),
@@ -92,7 +92,8 @@ public final class DigestAccumulator {
                     hasResults ? resultsDigest : 0,
                     hasResults ? marks() : Bytes.EMPTY,
                     hasResults ? marked() : List.of(),
-                    state));
+                    digest(last),
+                    history));
         }
         isComplete = true;
         from = last.slot() + 1;
@@ -168,7 +169,7 @@ public final class DigestAccumulator {
     }
 
     /** Mixes the bits with the finalizer of SplitMix64. */
-    private static long mix(long bits) {
+    static long mix(long bits) {
         long mixed = (bits ^ bits >>> 30) * 0xbf58476d1ce4e5b9L;
         mixed = (mixed ^ mixed >>> 27) * 0x94d049bb133111ebL;
         return mixed ^ mixed >>> 31;

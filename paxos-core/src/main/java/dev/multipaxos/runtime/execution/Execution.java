@@ -66,6 +66,7 @@ public final class Execution<C, R> implements SlotExecution {
     private final @Nullable DurableStateMachine<C, R> durable; // the state machine, if it has a store of its own
     private final GroupMetadata metadata = new GroupMetadata();
     private final GroupLocks locks;
+    private final ExecutedHistory history = new ExecutedHistory();
     private final StateIdentity identity;
     private final Watches watches = new Watches();
     private final LogEvents events;
@@ -108,7 +109,7 @@ public final class Execution<C, R> implements SlotExecution {
         this.events = new LogEvents(this.stateMachine, levels, watches);
         this.durable = stateMachine instanceof DurableStateMachine<C, R> own ? own : null;
         this.locks = new GroupLocks(durable != null);
-        this.identity = new StateIdentity(metadata, locks);
+        this.identity = new StateIdentity(metadata, locks, history);
         if (durable != null) {
             sessions.track();
         }
@@ -159,6 +160,11 @@ public final class Execution<C, R> implements SlotExecution {
     /** {@return the runner of queries on views; null if the state machine has no views} */
     public @Nullable QueryRunner queryRunner() {
         return queryRunner;
+    }
+
+    /** {@return the digest of the executed slots} */
+    public ExecutedHistory history() {
+        return history;
     }
 
     /** Enables digests of the state machine's results and state. Must be called before the apply thread starts. */
@@ -221,6 +227,7 @@ public final class Execution<C, R> implements SlotExecution {
                             ? FeatureLevels.of(change.members())
                             : FeatureLevels.MEMBERS);
         }
+        history.add(slot, value);
         if (durable != null) {
             durable.executed(slot, entries(slot, sessions.takeChanges()));
             Thread.interrupted();
@@ -239,7 +246,7 @@ public final class Execution<C, R> implements SlotExecution {
     private void execute(long slot, Value.Batch chosen, ResultSink resultSink) {
         CommandReader command = read(slot, chosen);
         if (digestAccumulator != null && digestAccumulator.endBefore(sessions.logTimeMillis(), chosen.stampMillis())) {
-            digestAccumulator.end(at(slot - 1));
+            digestAccumulator.end(at(slot - 1), history.digest());
         }
         sessions.beginBatch(slot, chosen.stampMillis());
         while (command.next()) {
@@ -465,7 +472,7 @@ public final class Execution<C, R> implements SlotExecution {
     public CapturedState capture(long slot) {
         long id = identity.instanceId();
         List<Bytes> records = locks.capture();
-        Bytes encoded = locks.appendTo(metadata.encode(), records.size());
+        Bytes encoded = history.digest().appendTo(locks.appendTo(metadata.encode(), records.size()));
         return new CapturedState(
                 slot, sessions.capture(), levels.now(), members.changed(), id, encoded, records, snapshot(slot));
     }
@@ -507,6 +514,7 @@ public final class Execution<C, R> implements SlotExecution {
         members.forgetStored();
         identity.snapshotRestored(header.instanceId());
         metadata.restore(header.slot(), header.metadata());
+        history.restore(header.slot(), header.metadata());
         try {
             locks.restore(header.metadata(), LockMetadata.readRecords(header, in));
             if (durable == null) {

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.execution;
 
+import dev.multipaxos.wire.HistoryDigest;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.wire.peer.ControlMessage;
@@ -17,6 +18,7 @@ import java.util.OptionalLong;
  * @param marks samples of the running hash (its low 2 bytes), taken after every n-th command for a fixed n
  * @param marked the commands at which the samples were taken, in the same order as the samples
  * @param state the digest of the state after the interval, if the application provides one
+ * @param history the digest of all values that this node has executed up to the end of the interval
  */
 public record IntervalDigest(
         long from,
@@ -25,7 +27,8 @@ public record IntervalDigest(
         long resultsDigest,
         Bytes marks,
         List<ExecutedCommand> marked,
-        OptionalLong state)
+        OptionalLong state,
+        HistoryDigest history)
         implements LoopEvent<ExecutionEvents> {
 
     /** Identifies an executed command. */
@@ -47,7 +50,7 @@ public record IntervalDigest(
      * @param program the fingerprint of the code that this node runs
      */
     public ControlMessage.ReplicaDigest digest(long program) {
-        return new ControlMessage.ReplicaDigest(upTo, program, commands, resultsDigest, marks, state);
+        return new ControlMessage.ReplicaDigest(upTo, program, commands, resultsDigest, marks, state, history, false);
     }
 
     /**

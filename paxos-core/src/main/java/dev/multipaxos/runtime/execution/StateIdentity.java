@@ -19,18 +19,27 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StateIdentity {
 
+    /**
+     * The history changes with every slot, but metadata above this size is not rewritten for its sake. A member that
+     * restarts with an outdated history takes the missing part from its peers.
+     */
+    private static final int REWRITTEN_BYTES_MAX = 4_096;
+
     private volatile long instanceId = InstanceId.PENDING;
     private long storageId; // 0 until bindTo is called
     private long clusterId;
     private @Nullable StoreBinding stored;
     private final GroupMetadata metadata;
     private final GroupLocks locks;
+    private final ExecutedHistory history;
+    private Bytes encodedMetadata = Bytes.EMPTY; // as last written to the store, without the history
 
     /**
      * Creates the tracker. The tracker writes the group's metadata to the same store entry as the binding. A separate
      * entry is not possible, because earlier library versions reject a store that has unknown entries.
      */
-    StateIdentity(GroupMetadata metadata, GroupLocks locks) {
+    StateIdentity(GroupMetadata metadata, GroupLocks locks, ExecutedHistory history) {
+        this.history = history;
         this.metadata = metadata;
         this.locks = locks;
     }
@@ -83,6 +92,8 @@ public final class StateIdentity {
         }
         metadata.restore(Math.max(0, slot), storedMetadata);
         locks.restore(storedMetadata, List.of());
+        history.restore(Math.max(0, slot), storedMetadata);
+        encodedMetadata = locks.appendTo(metadata.encode(), 0);
         StoreBinding binding = stored;
         if (binding == null) {
             instanceId = entries.isEmpty() ? InstanceId.PENDING : InstanceId.UNKNOWN;
@@ -96,23 +107,23 @@ public final class StateIdentity {
         }
     }
 
-    /**
-     * Adds the binding to the entries that are stored for a slot. The binding is omitted if the stored binding is up to
-     * date and the feature levels, which share its entry, have not changed.
-     */
+    /** Adds the entry with the binding, the feature levels and the metadata to those that are stored for a slot. */
     List<Entry> with(long slot, FeatureLevels levels, List<Entry> changed, boolean levelsChanged) {
         StoreBinding binding = stored;
         long id = instanceId;
         boolean isCurrent = binding != null && binding.instanceId() == id && id != InstanceId.PENDING;
-        if (storageId == 0
-                || (!metadata.takeChanged() && !locks.takeMetadataChanged() && isCurrent && !levelsChanged)) {
+        if (storageId == 0) {
+            return changed;
+        } else if (metadata.takeChanged() || locks.takeMetadataChanged() || !isCurrent || levelsChanged) {
+            encodedMetadata = locks.appendTo(metadata.encode(), 0);
+        } else if (encodedMetadata.length() > REWRITTEN_BYTES_MAX) {
             return changed;
         }
         binding = new StoreBinding(storageId, clusterId, id, slot);
         stored = binding;
         List<Entry> all = new ArrayList<>(changed);
         all.removeIf(entry -> entry.key().equals(ClusterFeatureLevels.KEY));
-        Bytes encoded = locks.appendTo(metadata.encode(), 0);
+        Bytes encoded = history.digest().appendTo(encodedMetadata);
         all.add(new Entry(ClusterFeatureLevels.KEY, StoreBinding.withMetadata(binding.encode(levels), encoded)));
         return all;
     }

@@ -23,6 +23,21 @@ record DivergenceContext(Replica replica, PeerNetwork network, JournalQueue stor
     }
 
     @Override
+    public boolean hasHistory() {
+        return replica.chosenUpTo() > 0;
+    }
+
+    @Override
+    public boolean isConnected(int peer) {
+        return network.isConnected(peer);
+    }
+
+    @Override
+    public void send(int peer, ReplicaDigest digest) {
+        network.send(peer, digest);
+    }
+
+    @Override
     public void broadcast(ReplicaDigest digest) {
         for (int node : network.connected()) {
             if (!network.isWitness(node) && network.supports(node, FeatureLevels.COPIES)) {

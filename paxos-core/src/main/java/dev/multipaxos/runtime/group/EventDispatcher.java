@@ -204,6 +204,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
             admissionControl.disks().connected(peer.node());
             parts.leaderCalls().onConnected(peer.node());
             parts.serviceRequests().onConnected(peer.node());
+            parts.divergenceDetector().onConnected(peer.node());
             leadership.onConnected(peer.node());
             parts.listener().peerConnected(peer.node());
         } else {

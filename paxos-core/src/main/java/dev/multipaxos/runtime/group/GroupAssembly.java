@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.group;
 
+import dev.multipaxos.runtime.divergence.DivergenceDetector;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Replica;
@@ -329,6 +330,10 @@ public final class GroupAssembly {
 
     FeedService feed() {
         return parts.feed();
+    }
+
+    public DivergenceDetector divergenceDetector() {
+        return parts.divergenceDetector();
     }
 
     public LogBackfill backfill() {

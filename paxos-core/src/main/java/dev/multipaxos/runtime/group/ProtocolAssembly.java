@@ -135,7 +135,8 @@ final class ProtocolAssembly {
         return new DivergenceDetector(
                 context.node(),
                 compares ? context.environment().program() : new BuildFingerprint(0, false),
-                millis * 1_000_000 / 2,
+                compares ? millis * 1_000_000 / 2 : 0,
+                context.execution().history(),
                 member);
     }
 

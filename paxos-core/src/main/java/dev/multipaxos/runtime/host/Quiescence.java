@@ -82,6 +82,9 @@ final class Quiescence {
                 node.network()
                         .handshake()
                         .borrow(other.member(), catalogNode.network().handshake(), other.host());
+                if (isReachable(other.member()) && !node.network().isConnected(other.member())) {
+                    node.divergenceDetector().onConnected(other.member());
+                }
                 node.network().gate().reachable(other.member(), isReachable(other.member()));
             }
         }

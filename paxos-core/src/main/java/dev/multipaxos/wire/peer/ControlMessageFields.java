@@ -1,5 +1,6 @@
 package dev.multipaxos.wire.peer;
 
+import dev.multipaxos.wire.HistoryDigest;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import dev.multipaxos.bytes.Bytes;
@@ -116,6 +117,9 @@ final class ControlMessageFields {
                             .setMarks(ByteString.copyFrom(digest.marks().toArray()))
                             .setHasState(digest.state().isPresent())
                             .setState(digest.state().orElse(0))
+                            .setHistoryFrom(digest.history().from())
+                            .setHistory(digest.history().hash())
+                            .setWantsResponse(digest.wantsResponse())
                             .build());
         } else if (controlMessage instanceof ControlMessage.PinRequest) {
             return new OutgoingHeader(PeerHead.PIN_REQUEST_FIELD_NUMBER, PeerProto.PinRequest.getDefaultInstance());
@@ -260,7 +264,11 @@ final class ControlMessageFields {
                 HeaderFields.notNegative("the number of commands", proto.getCommands()),
                 proto.getResults(),
                 Bytes.wrap(proto.getMarks().toByteArray()),
-                proto.getHasState() ? OptionalLong.of(proto.getState()) : OptionalLong.empty());
+                proto.getHasState() ? OptionalLong.of(proto.getState()) : OptionalLong.empty(),
+                proto.getHistoryFrom() == 0
+                        ? HistoryDigest.NONE
+                        : new HistoryDigest(HeaderFields.slot(proto.getHistoryFrom()), proto.getUpTo(), proto.getHistory()),
+                proto.getWantsResponse());
     }
 
     private static int leader(int node) throws WireException {

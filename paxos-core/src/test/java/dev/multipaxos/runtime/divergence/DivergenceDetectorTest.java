@@ -2,6 +2,8 @@ package dev.multipaxos.runtime.divergence;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.runtime.execution.ExecutedHistory;
+import dev.multipaxos.wire.HistoryDigest;
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.IntervalDigest;
@@ -35,6 +37,21 @@ class DivergenceDetectorTest {
         }
 
         @Override
+        public boolean hasHistory() {
+            return true;
+        }
+
+        @Override
+        public boolean isConnected(int peer) {
+            return true;
+        }
+
+        @Override
+        public void send(int peer, ReplicaDigest digest) {
+            sentDigests.add(digest);
+        }
+
+        @Override
         public void broadcast(ReplicaDigest digest) {
             sentDigests.add(digest);
         }
@@ -56,10 +73,10 @@ class DivergenceDetectorTest {
     };
 
     private DivergenceDetector divergenceDetector =
-            new DivergenceDetector(1, new BuildFingerprint(PROGRAM, true), TIMEOUT_NANOS, context);
+            new DivergenceDetector(1, new BuildFingerprint(PROGRAM, true), TIMEOUT_NANOS, new ExecutedHistory(), context);
 
     private static IntervalDigest interval(long upTo, long answers) {
-        return new IntervalDigest(upTo - 9, upTo, 10, answers, Bytes.EMPTY, List.of(), OptionalLong.empty());
+        return new IntervalDigest(upTo - 9, upTo, 10, answers, Bytes.EMPTY, List.of(), OptionalLong.empty(), HistoryDigest.NONE);
     }
 
     private void own(long upTo, long answers) {
@@ -185,7 +202,7 @@ class DivergenceDetectorTest {
         for (int node = 2; node <= 4; node++) {
             other(node, 10, 7);
         }
-        divergenceDetector = new DivergenceDetector(1, new BuildFingerprint(PROGRAM, false), TIMEOUT_NANOS, context);
+        divergenceDetector = new DivergenceDetector(1, new BuildFingerprint(PROGRAM, false), TIMEOUT_NANOS, new ExecutedHistory(), context);
         agree();
         own(20, 6);
         for (int node = 2; node <= 4; node++) {
@@ -243,7 +260,7 @@ class DivergenceDetectorTest {
         other(2, 10, 6);
         other(3, 10, 6);
         divergenceDetector.onDigest(
-                4, new ReplicaDigest(10, PROGRAM, 9, 7, Bytes.EMPTY, OptionalLong.empty()), nowNanos);
+                4, new ReplicaDigest(10, PROGRAM, 9, 7, Bytes.EMPTY, OptionalLong.empty(), HistoryDigest.NONE, false), nowNanos);
         assertThat(reports.get(0))
                 .contains("members differ in the results of slots 1 to 10")
                 .contains("The first differing result is that of one of the commands in slots 1 to 10");
@@ -264,6 +281,6 @@ class DivergenceDetectorTest {
     }
 
     private static IntervalDigest withState(long upTo, long state) {
-        return new IntervalDigest(upTo - 9, upTo, 10, 5, Bytes.EMPTY, List.of(), OptionalLong.of(state));
+        return new IntervalDigest(upTo - 9, upTo, 10, 5, Bytes.EMPTY, List.of(), OptionalLong.of(state), HistoryDigest.NONE);
     }
 }

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.execution;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.wire.HistoryDigest;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
@@ -69,11 +70,11 @@ class DigestAccumulatorTest {
     /** Records one result per slot, starting at slot 1, and returns the completed interval. */
     private IntervalDigest interval(byte[]... answers) {
         DigestAccumulator digestAccumulator = digestAccumulator();
-        digestAccumulator.end(at(0));
+        digestAccumulator.end(at(0), HistoryDigest.NONE);
         for (int i = 0; i < answers.length; i++) {
             digestAccumulator.addResult(i + 1, SESSION, 100 + i, Bytes.wrap(answers[i]));
         }
-        digestAccumulator.end(at(answers.length));
+        digestAccumulator.end(at(answers.length), HistoryDigest.NONE);
         return ended.get(ended.size() - 1);
     }
 
@@ -153,16 +154,16 @@ class DigestAccumulatorTest {
     void a_member_reports_no_results_for_an_interval_that_it_executed_only_in_part() {
         DigestAccumulator digestAccumulator = digestAccumulator();
         digestAccumulator.addResult(7, SESSION, 1, Bytes.EMPTY); // Execution started in the middle of the interval.
-        digestAccumulator.end(at(7));
+        digestAccumulator.end(at(7), HistoryDigest.NONE);
         assertThat(ended.get(0).commands()).isZero();
         digestAccumulator.addResult(8, SESSION, 2, Bytes.EMPTY);
         digestAccumulator.skipped();
         digestAccumulator.addResult(20, SESSION, 9, Bytes.EMPTY);
-        digestAccumulator.end(at(20));
+        digestAccumulator.end(at(20), HistoryDigest.NONE);
         assertThat(ended.get(1))
-                .isEqualTo(new IntervalDigest(8, 20, 0, 0, Bytes.EMPTY, List.of(), OptionalLong.of(20)));
+                .isEqualTo(new IntervalDigest(8, 20, 0, 0, Bytes.EMPTY, List.of(), OptionalLong.of(20), HistoryDigest.NONE));
         digestAccumulator.addResult(21, SESSION, 10, Bytes.EMPTY);
-        digestAccumulator.end(at(21));
+        digestAccumulator.end(at(21), HistoryDigest.NONE);
         assertThat(ended.get(2).commands()).isEqualTo(1);
     }
 
@@ -170,19 +171,19 @@ class DigestAccumulatorTest {
     void a_slow_digest_is_skipped_while_a_member_catches_up() {
         DigestAccumulator digestAccumulator = digestAccumulator();
         digestNanos = 100;
-        digestAccumulator.end(at(1));
+        digestAccumulator.end(at(1), HistoryDigest.NONE);
         nanos += 899;
-        digestAccumulator.end(at(2));
+        digestAccumulator.end(at(2), HistoryDigest.NONE);
         nanos += 1;
-        digestAccumulator.end(at(3));
-        assertThat(ended).extracting(IntervalDigest::upTo).containsExactly(1L, 3L);
+        digestAccumulator.end(at(3), HistoryDigest.NONE);
+        assertThat(ended).extracting(interval -> interval.state().isPresent()).containsExactly(true, false, true);
     }
 
     @Test
     void a_digest_that_throws_is_omitted() {
         DigestAccumulator digestAccumulator = digestAccumulator();
         digestNanos = -1;
-        digestAccumulator.end(at(1));
-        assertThat(ended).isEmpty();
+        digestAccumulator.end(at(1), HistoryDigest.NONE);
+        assertThat(ended.get(0).state()).isEmpty();
     }
 }

@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.execution;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.multipaxos.wire.HistoryDigest;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.runtime.loop.TimeSource;
 import java.lang.reflect.Method;
@@ -46,7 +47,7 @@ class InterruptClearingMachineTest {
     @Test
     void the_interrupt_flag_is_cleared_after_the_digest_at_the_end_of_an_interval() {
         new DigestAccumulator(machine, 100, TimeSource.SYSTEM, interval -> {})
-                .end(new ApplyContext(1, Instant.EPOCH, 0));
+                .end(new ApplyContext(1, Instant.EPOCH, 0), HistoryDigest.NONE);
         assertThat(Thread.interrupted()).isFalse();
         assertThat(called).extracting(Method::getName).containsExactly("digest");
     }

@@ -25,6 +25,8 @@ final class LeakCheckExclusions {
             runtime.group.EventLoop reportedExecuted
             runtime.loop.ApplyStallDetector executed
             runtime.execution.Applier executed installed readsUpTo
+            runtime.execution.ExecutedHistory *
+            runtime.execution.StateIdentity encodedMetadata
             runtime.journal.JournalWriter appended durable position restatedFrom
             runtime.loop.Driver appended durable syncing
             runtime.session.Sessions lastPlace slot
@@ -181,6 +183,7 @@ final class LeakCheckExclusions {
             runtime.snapshot.SnapshotSender$Sending sent
             runtime.divergence.DivergenceDetector agreed rounds
             runtime.divergence.DivergenceDetector$Round *
+            runtime.divergence.HistoryCheck latest own requests wantsComparison
             # the history of the change feed, whose bound GroupMetadataTest checks, and the ids of metadata updates
             runtime.metadata.SkippedCommands *
             runtime.metadata.OpenCursor lagBytes
