@@ -118,7 +118,8 @@ class ComparedExecutionTest {
         }
         assertThat(first.reported).extracting(IntervalDigest::upTo).containsExactly(4L, 5L);
         assertThat(other.reported).extracting(IntervalDigest::commands).containsExactly(0L, 1L);
-        assertThat(other.reported.get(0).history()).isEqualTo(first.reported.get(0).history());
+        assertThat(other.reported.get(0).history())
+                .isEqualTo(first.reported.get(0).history());
         assertThat(other.reported.get(1)).isEqualTo(first.reported.get(1));
     }
 }

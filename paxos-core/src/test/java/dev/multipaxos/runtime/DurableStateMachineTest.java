@@ -238,7 +238,8 @@ class DurableStateMachineTest {
                     assertThat(counter.count).as("seed %d", seed).isEqualTo(steady.count);
                     assertThat(written(sessions)).as("seed %d", seed).isEqualTo(written(expected));
                     assertThat(counter.entries.keySet()).as("seed %d", seed).isEqualTo(steady.entries.keySet());
-                    assertThat(execution.history().digest()).isEqualTo(withoutCrash.history().digest());
+                    assertThat(execution.history().digest())
+                            .isEqualTo(withoutCrash.history().digest());
                 }
             }
         }

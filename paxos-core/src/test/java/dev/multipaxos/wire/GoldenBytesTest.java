@@ -204,8 +204,18 @@ class GoldenBytesTest {
                 all,
                 "CopyDigest",
                 new ControlMessage.ReplicaDigest(
-                        43, 0x1122334455667788L, 5, 0x5566778899aabbccL, Bytes.utf8("markmark"), OptionalLong.of(7), HistoryDigest.NONE, false));
-        peer(all, "CopyDigest with a history", ControlMessage.ReplicaDigest.of(new HistoryDigest(3, 43, 0x1122334455667788L), true));
+                        43,
+                        0x1122334455667788L,
+                        5,
+                        0x5566778899aabbccL,
+                        Bytes.utf8("markmark"),
+                        OptionalLong.of(7),
+                        HistoryDigest.NONE,
+                        false));
+        peer(
+                all,
+                "CopyDigest with a history",
+                ControlMessage.ReplicaDigest.of(new HistoryDigest(3, 43, 0x1122334455667788L), true));
         peer(all, "ServiceRequest", new ControlMessage.ServiceRequest(5, Bytes.utf8("begin")));
         for (ControlMessage.ServiceResponse.Status status : ControlMessage.ServiceResponse.Status.values()) {
             peer(all, "ServiceResponse " + status, new ControlMessage.ServiceResponse(5, status, Bytes.utf8("text")));

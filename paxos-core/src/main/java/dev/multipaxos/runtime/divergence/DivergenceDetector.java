@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.divergence;
 
-import dev.multipaxos.runtime.execution.ExecutedHistory;
 import dev.multipaxos.PaxosException.StorageRefused;
+import dev.multipaxos.runtime.execution.ExecutedHistory;
 import dev.multipaxos.runtime.execution.IntervalDigest;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.wire.peer.ControlMessage.ReplicaDigest;
@@ -131,7 +131,8 @@ public final class DivergenceDetector {
      * @param program the fingerprint of the code that this node runs
      * @param timeoutNanos how long to wait for members that report no digest; 0 if this node compares nothing
      */
-    public DivergenceDetector(int self, BuildFingerprint program, long timeoutNanos, ExecutedHistory history, Context context) {
+    public DivergenceDetector(
+            int self, BuildFingerprint program, long timeoutNanos, ExecutedHistory history, Context context) {
         this.self = self;
         this.program = program;
         this.timeoutNanos = timeoutNanos;

@@ -1,10 +1,10 @@
 package dev.multipaxos.runtime.execution;
 
-import dev.multipaxos.wire.HistoryDigest;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.wire.HistoryDigest;
 import dev.multipaxos.wire.peer.ControlMessage.ReplicaDigest;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

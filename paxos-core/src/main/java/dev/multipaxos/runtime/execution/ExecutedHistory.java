@@ -32,7 +32,8 @@ public final class ExecutedHistory {
         Bytes commands = batch.commands();
         crc.reset();
         crc.update(commands.array(), commands.offset(), commands.length());
-        return DigestAccumulator.mix(DigestAccumulator.mix(slot << Integer.SIZE ^ crc.getValue()) + batch.stampMillis());
+        return DigestAccumulator.mix(
+                DigestAccumulator.mix(slot << Integer.SIZE ^ crc.getValue()) + batch.stampMillis());
     }
 
     /** Continues from the metadata that was stored with the state after a slot. */

@@ -1,8 +1,8 @@
 package dev.multipaxos.runtime.execution;
 
-import dev.multipaxos.wire.HistoryDigest;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.LoopEvent;
+import dev.multipaxos.wire.HistoryDigest;
 import dev.multipaxos.wire.peer.ControlMessage;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -1,6 +1,5 @@
 package dev.multipaxos.runtime.group;
 
-import dev.multipaxos.runtime.divergence.DivergenceDetector;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Replica;
@@ -11,6 +10,7 @@ import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.calls.ServiceRequestHandler;
 import dev.multipaxos.runtime.config.GroupConfig;
+import dev.multipaxos.runtime.divergence.DivergenceDetector;
 import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.Execution;

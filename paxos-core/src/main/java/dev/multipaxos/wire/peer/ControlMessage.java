@@ -1,11 +1,11 @@
 package dev.multipaxos.wire.peer;
 
-import dev.multipaxos.wire.HistoryDigest;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.ChangeRequest;
 import dev.multipaxos.wire.ChangeStatus;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.HistoryDigest;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -288,14 +288,23 @@ public sealed interface ControlMessage {
      * @param history the digest of the executed values, which ends at {@code upTo}; or {@link HistoryDigest#NONE}
      * @param wantsResponse whether the sender requests the receiver's history up to the same slot
      */
-    record ReplicaDigest(long upTo, long program, long commands, long results, Bytes marks, OptionalLong state, HistoryDigest history, boolean wantsResponse)
+    record ReplicaDigest(
+            long upTo,
+            long program,
+            long commands,
+            long results,
+            Bytes marks,
+            OptionalLong state,
+            HistoryDigest history,
+            boolean wantsResponse)
             implements ControlMessage {
         /** The maximum number of checksum samples. This many samples fit even into the smallest permitted frame. */
         public static final int MARKS_MAX = 1_024;
 
         /** {@return a message that covers neither results nor state} */
         public static ReplicaDigest of(HistoryDigest history, boolean wantsResponse) {
-            return new ReplicaDigest(history.upTo(), 0, 0, 0, Bytes.EMPTY, OptionalLong.empty(), history, wantsResponse);
+            return new ReplicaDigest(
+                    history.upTo(), 0, 0, 0, Bytes.EMPTY, OptionalLong.empty(), history, wantsResponse);
         }
 
         /** {@return whether the message covers results or state, and not only the history} */

@@ -1,11 +1,11 @@
 package dev.multipaxos.wire.peer;
 
-import dev.multipaxos.wire.HistoryDigest;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.Body;
 import dev.multipaxos.wire.HeaderFields;
+import dev.multipaxos.wire.HistoryDigest;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.RegisterCodec;
 import dev.multipaxos.wire.WireException;
@@ -267,7 +267,8 @@ final class ControlMessageFields {
                 proto.getHasState() ? OptionalLong.of(proto.getState()) : OptionalLong.empty(),
                 proto.getHistoryFrom() == 0
                         ? HistoryDigest.NONE
-                        : new HistoryDigest(HeaderFields.slot(proto.getHistoryFrom()), proto.getUpTo(), proto.getHistory()),
+                        : new HistoryDigest(
+                                HeaderFields.slot(proto.getHistoryFrom()), proto.getUpTo(), proto.getHistory()),
                 proto.getWantsResponse());
     }
 

@@ -2,11 +2,11 @@ package dev.multipaxos.runtime.divergence;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.runtime.execution.ExecutedHistory;
-import dev.multipaxos.wire.HistoryDigest;
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.execution.ExecutedHistory;
 import dev.multipaxos.runtime.execution.IntervalDigest;
+import dev.multipaxos.wire.HistoryDigest;
 import dev.multipaxos.wire.peer.ControlMessage.ReplicaDigest;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,11 +72,12 @@ class DivergenceDetectorTest {
         }
     };
 
-    private DivergenceDetector divergenceDetector =
-            new DivergenceDetector(1, new BuildFingerprint(PROGRAM, true), TIMEOUT_NANOS, new ExecutedHistory(), context);
+    private DivergenceDetector divergenceDetector = new DivergenceDetector(
+            1, new BuildFingerprint(PROGRAM, true), TIMEOUT_NANOS, new ExecutedHistory(), context);
 
     private static IntervalDigest interval(long upTo, long answers) {
-        return new IntervalDigest(upTo - 9, upTo, 10, answers, Bytes.EMPTY, List.of(), OptionalLong.empty(), HistoryDigest.NONE);
+        return new IntervalDigest(
+                upTo - 9, upTo, 10, answers, Bytes.EMPTY, List.of(), OptionalLong.empty(), HistoryDigest.NONE);
     }
 
     private void own(long upTo, long answers) {
@@ -202,7 +203,8 @@ class DivergenceDetectorTest {
         for (int node = 2; node <= 4; node++) {
             other(node, 10, 7);
         }
-        divergenceDetector = new DivergenceDetector(1, new BuildFingerprint(PROGRAM, false), TIMEOUT_NANOS, new ExecutedHistory(), context);
+        divergenceDetector = new DivergenceDetector(
+                1, new BuildFingerprint(PROGRAM, false), TIMEOUT_NANOS, new ExecutedHistory(), context);
         agree();
         own(20, 6);
         for (int node = 2; node <= 4; node++) {
@@ -260,7 +262,9 @@ class DivergenceDetectorTest {
         other(2, 10, 6);
         other(3, 10, 6);
         divergenceDetector.onDigest(
-                4, new ReplicaDigest(10, PROGRAM, 9, 7, Bytes.EMPTY, OptionalLong.empty(), HistoryDigest.NONE, false), nowNanos);
+                4,
+                new ReplicaDigest(10, PROGRAM, 9, 7, Bytes.EMPTY, OptionalLong.empty(), HistoryDigest.NONE, false),
+                nowNanos);
         assertThat(reports.get(0))
                 .contains("members differ in the results of slots 1 to 10")
                 .contains("The first differing result is that of one of the commands in slots 1 to 10");
@@ -281,6 +285,7 @@ class DivergenceDetectorTest {
     }
 
     private static IntervalDigest withState(long upTo, long state) {
-        return new IntervalDigest(upTo - 9, upTo, 10, 5, Bytes.EMPTY, List.of(), OptionalLong.of(state), HistoryDigest.NONE);
+        return new IntervalDigest(
+                upTo - 9, upTo, 10, 5, Bytes.EMPTY, List.of(), OptionalLong.of(state), HistoryDigest.NONE);
     }
 }

@@ -161,8 +161,12 @@ class HistoryCheckTest {
         member(1).check.onConnected(2);
         member(1).check.onReported(member(1).history.digest());
         for (int peer = 2; peer <= 3; peer++) {
-            member(1).check.onDigest(
-                    peer, new ReplicaDigest(5, 7, 1, 7, Bytes.EMPTY, OptionalLong.empty(), HistoryDigest.NONE, false));
+            member(1)
+                    .check
+                    .onDigest(
+                            peer,
+                            new ReplicaDigest(
+                                    5, 7, 1, 7, Bytes.EMPTY, OptionalLong.empty(), HistoryDigest.NONE, false));
         }
         executeUpTo(6);
         settle();
@@ -177,7 +181,9 @@ class HistoryCheckTest {
         member(3).upgradeAt(9);
         executeUpTo(20);
         endInterval();
-        assertThat(members).extracting(member -> member.history.digest()).containsOnly(member(2).history.digest());
+        assertThat(members)
+                .extracting(member -> member.history.digest())
+                .containsOnly(member(2).history.digest());
         assertThat(reports).isEmpty();
 
         member(3).executeUpTo(21, "b");

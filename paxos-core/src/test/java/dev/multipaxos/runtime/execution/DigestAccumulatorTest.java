@@ -2,11 +2,11 @@ package dev.multipaxos.runtime.execution;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.wire.HistoryDigest;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.wire.HistoryDigest;
 import java.io.InputStream;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -161,7 +161,8 @@ class DigestAccumulatorTest {
         digestAccumulator.addResult(20, SESSION, 9, Bytes.EMPTY);
         digestAccumulator.end(at(20), HistoryDigest.NONE);
         assertThat(ended.get(1))
-                .isEqualTo(new IntervalDigest(8, 20, 0, 0, Bytes.EMPTY, List.of(), OptionalLong.of(20), HistoryDigest.NONE));
+                .isEqualTo(new IntervalDigest(
+                        8, 20, 0, 0, Bytes.EMPTY, List.of(), OptionalLong.of(20), HistoryDigest.NONE));
         digestAccumulator.addResult(21, SESSION, 10, Bytes.EMPTY);
         digestAccumulator.end(at(21), HistoryDigest.NONE);
         assertThat(ended.get(2).commands()).isEqualTo(1);

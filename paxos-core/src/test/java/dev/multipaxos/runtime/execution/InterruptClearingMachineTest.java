@@ -3,9 +3,9 @@ package dev.multipaxos.runtime.execution;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.multipaxos.wire.HistoryDigest;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.wire.HistoryDigest;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
