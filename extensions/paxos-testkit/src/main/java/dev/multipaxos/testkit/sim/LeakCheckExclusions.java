@@ -41,6 +41,7 @@ final class LeakCheckExclusions {
             storage.format.BatchSummary *
             storage.format.SlotIndex *
             storage.format.BoundsTracker groups starts
+            storage.FileStorage idleCalls
             storage.journal.DirectoryCheck checksSinceLoss knownSnapshots
             storage.journal.JournalReader skipped
             storage.journal.Trimmer keepBytes
