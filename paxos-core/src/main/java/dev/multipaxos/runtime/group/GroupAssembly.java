@@ -10,6 +10,7 @@ import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.calls.ServiceRequestHandler;
 import dev.multipaxos.runtime.config.GroupConfig;
+import dev.multipaxos.runtime.divergence.DivergenceDetector;
 import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.Execution;
@@ -329,6 +330,10 @@ public final class GroupAssembly {
 
     FeedService feed() {
         return parts.feed();
+    }
+
+    public DivergenceDetector divergenceDetector() {
+        return parts.divergenceDetector();
     }
 
     public LogBackfill backfill() {

@@ -25,6 +25,8 @@ final class LeakCheckExclusions {
             runtime.group.EventLoop reportedExecuted
             runtime.loop.ApplyStallDetector executed
             runtime.execution.Applier executed installed readsUpTo
+            runtime.execution.ExecutedHistory *
+            runtime.execution.StateIdentity encodedMetadata
             runtime.journal.JournalWriter appended durable position restatedFrom
             runtime.loop.Driver appended durable syncing
             runtime.session.Sessions lastPlace slot
@@ -38,6 +40,9 @@ final class LeakCheckExclusions {
             storage.journal.Journal *
             storage.format.BatchSummary *
             storage.format.SlotIndex *
+            storage.format.BoundsTracker groups starts
+            storage.FileStorage idleCalls
+            storage.journal.DirectoryCheck checksSinceLoss knownSnapshots
             storage.journal.JournalReader skipped
             storage.journal.Trimmer keepBytes
             # threads, sizes, and resources that are kept for reuse
@@ -67,6 +72,7 @@ final class LeakCheckExclusions {
             runtime.node.NodeServiceLink initialCommandBytesMax
             storage.journal.Batch chunks
             storage.snapshot.FileSnapshots all
+            storage.snapshot.FileSnapshots$Stored fileBytes
             storage.journal.JournalReader files
             storage.directory.DiskReserve size
             storage.directory.SpaceGauge *
@@ -181,6 +187,7 @@ final class LeakCheckExclusions {
             runtime.snapshot.SnapshotSender$Sending sent
             runtime.divergence.DivergenceDetector agreed rounds
             runtime.divergence.DivergenceDetector$Round *
+            runtime.divergence.HistoryCheck latest own requests wantsComparison
             # the history of the change feed, whose bound GroupMetadataTest checks, and the ids of metadata updates
             runtime.metadata.SkippedCommands *
             runtime.metadata.OpenCursor lagBytes
