@@ -4,6 +4,7 @@ import static dev.multipaxos.storage.Fixture.NODE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.multipaxos.util.SkippingVisitor;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage.DamageListener;
 import dev.multipaxos.spi.SnapshotStore;
@@ -182,6 +183,39 @@ class LostFilesTest implements DamageListener {
             assertThat(found).hasSizeGreaterThan(30).isEqualTo(written.subList(0, found.size()));
         }
         assertThatThrownBy(() -> assertAccountedFor(disk)).hasMessageContaining("MANIFEST is missing");
+    }
+
+    @Test
+    void a_member_that_has_lost_its_last_votes_starts_only_if_its_state_covers_them() throws Exception {
+        writeAndStop();
+        disk.remove(active());
+        for (int attempt = 0; attempt < 2; attempt++) {
+            assertThatThrownBy(() -> startWithStateOf(59)).hasMessageContaining("last votes are lost");
+        }
+        startWithStateOf(60);
+    }
+
+    private void startWithStateOf(long slot) throws StorageException {
+        try (FileStorage storage = on(disk)) {
+            storage.open(NODE, Fixture.FOUNDING);
+            storage.replay(new SkippingVisitor() {
+                @Override
+                public long coveredUpTo(int group) {
+                    return slot;
+                }
+
+                @Override
+                public boolean allowsSkipping(int group, int kind, Bytes body) {
+                    return true;
+                }
+
+                @Override
+                public void record(int group, int kind, long slotFrom, long slotTo, Bytes body) {}
+
+                @Override
+                public void damaged(int group, long slotFrom, long slotTo, long round, int node) {}
+            });
+        }
     }
 
     @Test

@@ -166,7 +166,7 @@ public final class JournalRecovery {
                 at = replayBatch(scan, at, limit);
             }
             JournalBounds bounds = directory.manifest().bounds();
-            if (bounds != null && directory.manifest().isFinal() && positionOf(at) == directory.manifest().durable()) {
+            if (bounds != null && isRecordedEnd(at)) {
                 batch = bounds.lastBatch();
                 crc = bounds.lastCrc();
             }
@@ -347,6 +347,9 @@ public final class JournalRecovery {
             if (visitor instanceof SettlingVisitor settling) {
                 lost = lost.without(settling.settled(group));
             }
+            if (isRecordedEnd(end) && visitor instanceof SkippingVisitor state && !lost.without(0, state.coveredUpTo(group)).isEmpty()) {
+                throw StorageErrors.damaged(scan.path(), from, "the end of the journal is gone, so this node's last votes are lost", null);
+            }
             for (int i = 0; i < Math.max(1, lost.count()); i++) {
                 long first = lost.isEmpty() ? 0 : lost.first(i);
                 long last = lost.isEmpty() ? 0 : lost.last(i);
@@ -355,6 +358,10 @@ public final class JournalRecovery {
             }
         }
         noteDamaged(scan, from, end);
+    }
+
+    private boolean isRecordedEnd(long offset) {
+        return directory.manifest().isFinal() && positionOf(offset) == directory.manifest().durable();
     }
 
     private void noteDamaged(SegmentScan scan, long from, long end) {
