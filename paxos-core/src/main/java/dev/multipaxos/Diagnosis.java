@@ -194,6 +194,12 @@ final class Diagnosis {
                     "the journal cannot be trimmed: " + (end < 0 ? obstacle : obstacle.substring(0, end)),
                     end < 0 ? "See the log of the " + noun : obstacle.substring(end + 2));
         }
+        if (storage.damaged()) {
+            add(
+                    Reason.STORAGE_DAMAGED,
+                    "files of the data directory were lost or corrupted, and no snapshot has replaced them yet",
+                    "Keep the " + noun + " running until it has repaired itself. Its log names the files");
+        }
         if (storage.writing().compareTo(WRITE_MAX) >= 0) {
             add(
                     Reason.DISK_HANGS,

@@ -121,7 +121,9 @@ public final class NodeHealth {
          */
         STORE_BLOCKED(false),
         /** The journal cannot be trimmed, so it may fill the disk: {@link NodeStatus.Storage#trimObstacle}. */
-        JOURNAL_UNTRIMMED(false);
+        JOURNAL_UNTRIMMED(false),
+        /** Files were lost or corrupted, and no snapshot has replaced them yet: {@link NodeStatus.Storage#damaged}. */
+        STORAGE_DAMAGED(false);
 
         private final boolean keepsFromWork;
 

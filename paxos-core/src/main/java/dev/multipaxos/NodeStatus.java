@@ -159,6 +159,14 @@ public final class NodeStatus extends NodeStatusProperties {
         default String trimObstacle() {
             return "";
         }
+
+        /**
+         * {@return whether the running node has found lost or corrupt data that no snapshot has replaced yet} After a
+         * restart, the node would depend on other members for that data.
+         */
+        default boolean damaged() {
+            return false;
+        }
     }
 
     /** The node's pending requests and memory use. */
@@ -373,7 +381,8 @@ public final class NodeStatus extends NodeStatusProperties {
                         from.stores,
                         from.storeFullReason,
                         from.storeBlockers,
-                        from.trimObstacle),
+                        from.trimObstacle,
+                        from.damaged),
                 new LoadValues(
                         from.pendingCalls,
                         from.pendingCallsMax,
@@ -502,6 +511,7 @@ public final class NodeStatus extends NodeStatusProperties {
                 .storeFullReason(storage().storeFullReason())
                 .storeBlockers(storage().storeBlockers())
                 .trimObstacle(storage().trimObstacle())
+                .damaged(storage().damaged())
                 .pendingCalls(load().pendingCalls())
                 .pendingCallsMax(load().pendingCallsMax())
                 .pendingBytes(load().pendingBytes())
@@ -732,7 +742,8 @@ public final class NodeStatus extends NodeStatusProperties {
             List<StoreStatus> stores,
             String storeFullReason,
             List<String> storeBlockers,
-            String trimObstacle)
+            String trimObstacle,
+            boolean damaged)
             implements Storage {
         @Override
         public String toString() {
@@ -744,7 +755,8 @@ public final class NodeStatus extends NodeStatusProperties {
                     + stores.stream().map(store -> ", " + store).collect(Collectors.joining())
                     + (storeFullReason.isEmpty() ? "" : ", a store is full")
                     + (storeBlockers.isEmpty() ? "" : ", a store is blocked")
-                    + (trimObstacle.isEmpty() ? "" : ", the journal cannot be trimmed");
+                    + (trimObstacle.isEmpty() ? "" : ", the journal cannot be trimmed")
+                    + (damaged ? ", damaged" : "");
         }
     }
 

@@ -49,6 +49,7 @@ public final class NodeStatusBuilder {
     String storeFullReason = "";
     List<String> storeBlockers = List.of();
     String trimObstacle = "";
+    boolean damaged;
     int pendingCalls;
     int pendingCallsMax = Limits.defaults().pendingCalls();
     long pendingBytes;
@@ -250,6 +251,12 @@ public final class NodeStatusBuilder {
     /** Sets {@link NodeStatus.Storage#trimObstacle}. The default is empty. */
     public NodeStatusBuilder trimObstacle(String trimObstacle) {
         this.trimObstacle = Objects.requireNonNull(trimObstacle, "trimObstacle");
+        return this;
+    }
+
+    /** Sets {@link NodeStatus.Storage#damaged}. The default is false. */
+    public NodeStatusBuilder damaged(boolean damaged) {
+        this.damaged = damaged;
         return this;
     }
 

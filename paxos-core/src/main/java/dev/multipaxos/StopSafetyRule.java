@@ -152,11 +152,14 @@ final class StopSafetyRule {
     }
 
     /**
-     * A member can restart only if two conditions hold: it has its keys and certificate files, and the other members
-     * have valid certificates.
+     * A member can restart only if two conditions hold: it has its data, keys and certificate files, and the other
+     * members have valid certificates.
      */
     private @Nullable String whyNoRestart(int member) {
         for (NodeStatus status : responses.values()) {
+            if (status.node() == member && status.storage().damaged()) {
+                return "it has lost files, and has not replaced them yet";
+            }
             for (Problem problem : status.security().problems()) {
                 if (status.node() == member
                         ? problem.reason().preventsRestart()

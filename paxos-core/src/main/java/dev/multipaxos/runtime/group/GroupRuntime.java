@@ -545,6 +545,7 @@ public final class GroupRuntime<C, R> {
                 .lag(Duration.ofNanos(lags ? assembly.fitnessReports().lagNanos() : 0))
                 .logTime(Instant.ofEpochMilli(assembly.execution().logTimeMillis()))
                 .rebuilding(why == null && assembly.snapshots().isRebuilding())
+                .damaged(why == null && assembly.snapshots().isDamaged())
                 .cursors(cursors())
                 .workProblems(workProblems == null ? List.of() : workProblems.describe())
                 .snapshotSlot(snapshot.slot())

@@ -483,6 +483,11 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     }
 
     @Override
+    public boolean hasDamagedGroup() {
+        return groupReconciler.all().stream().anyMatch(HostedGroup::isDamaged);
+    }
+
+    @Override
     public Stream<String> trimObstacles() {
         DiskSpace space = parts.journal().space();
         return groupReconciler.all().stream().map(group -> group.trimObstacle(space));

@@ -239,6 +239,12 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         return obstacle.isEmpty() ? "" : "in group " + PeerText.quoted(entry.name()) + ", " + obstacle;
     }
 
+    /** {@return whether the group has lost data that no snapshot has replaced yet} Any thread may call this. */
+    boolean isDamaged() {
+        Open<S, C, R> now = open;
+        return now != null && now.node().assembly().snapshots().isDamaged();
+    }
+
     // ---- lifecycle
 
     TickScheduler.Place place() {

@@ -27,6 +27,7 @@ final class Repair {
 
     private boolean due; // Whether a snapshot is needed even if no command was executed since the last snapshot.
     private boolean isRetryDue; // Whether the last attempt at an ordinary snapshot has failed.
+    private volatile boolean isDamaged; // Whether this run has found a loss that no snapshot has replaced yet.
     private boolean running; // Whether the snapshot in progress is a repair.
     private long repairedSlot = -1; // The last executed slot when the last repair began; -1 if that repair failed.
     private int pause; // The number of checks until the next attempt.
@@ -58,6 +59,11 @@ final class Repair {
     /** {@return whether a failed snapshot of any kind will be retried} */
     boolean isRetryDue() {
         return isRetryDue;
+    }
+
+    /** {@return whether this run has found a loss that no snapshot has replaced yet} Any thread may call this. */
+    boolean isDamaged() {
+        return isDamaged;
     }
 
     /** {@return whether the pause after a failure is not over} */
@@ -118,6 +124,7 @@ final class Repair {
             failures = 0;
             pause = 0;
         }
+        isDamaged &= due || !running;
         isRetryDue = false;
         running = false;
     }
@@ -142,6 +149,7 @@ final class Repair {
     /** Records that a member's snapshot was restored. No repair is needed if that snapshot covers all lost slots. */
     void installed(long slot) {
         due &= slot < lostUpTo;
+        isDamaged &= due || running;
     }
 
     /**
@@ -155,6 +163,7 @@ final class Repair {
         if (helps) {
             trim.damaged(upTo);
             due = true;
+            isDamaged = true;
         }
         return helps;
     }
@@ -168,6 +177,7 @@ final class Repair {
     boolean onSnapshotDamaged(long slot) {
         boolean needed = slot >= trim.snapshotSlot() && !apply.isDurable();
         due |= needed;
+        isDamaged |= needed;
         return needed;
     }
 }

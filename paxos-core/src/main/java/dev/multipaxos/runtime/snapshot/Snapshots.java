@@ -343,6 +343,11 @@ public final class Snapshots {
         return repair.isRebuilding();
     }
 
+    /** {@return the value of {@link dev.multipaxos.NodeStatus.Storage#damaged}} Any thread may call this. */
+    public boolean isDamaged() {
+        return repair.isDamaged();
+    }
+
     /**
      * Starts a snapshot because a member needs one, and no readable snapshot is recent enough.
      *

@@ -77,6 +77,7 @@ class StatusTextFormatTest {
             .storeFullReason("no space")
             .storeBlockers(List.of("a long transaction"))
             .trimObstacle("a snapshot hangs")
+            .damaged(true)
             .connected(List.of(4, 6))
             .roundTrips(Map.of(4, Duration.ofNanos(40), 6, Duration.ofNanos(41)))
             .lags(Map.of(4, Duration.ofNanos(42)))
@@ -145,6 +146,7 @@ class StatusTextFormatTest {
             storeFullReason no space
             storeBlocker a long transaction
             trimObstacle a snapshot hangs
+            damaged true
             connected 4,6
             roundTripNanos 4 40
             roundTripNanos 6 41

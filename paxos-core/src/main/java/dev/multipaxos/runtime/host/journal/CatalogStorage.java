@@ -66,7 +66,7 @@ final class CatalogStorage extends ForwardingStorage {
         super.watch(new DamageListener() {
             @Override
             public void journalDamaged(String where, long upTo) {
-                journal.damaged(upTo);
+                journal.damagedWhileRunning(upTo);
                 catalog.journalDamaged(where, upTo);
             }
 

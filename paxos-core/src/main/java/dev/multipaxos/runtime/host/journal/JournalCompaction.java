@@ -219,6 +219,7 @@ final class JournalCompaction {
         trims.forEach(trim -> journal.part(trim.group()).trimmed(trim.upTo()));
         journal.setNewObsolete(journal.parts().values().stream().anyMatch(GroupStorage::hasUntrimmed));
         trims.clear();
+        journal.compacted(startPosition);
         isInProgress = false;
         endedPosition = journal.position();
         requestedNanos = nowNanos;

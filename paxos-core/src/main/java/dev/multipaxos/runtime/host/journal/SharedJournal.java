@@ -43,6 +43,7 @@ public final class SharedJournal {
     private final Queue<StorageTask> storageTasks = new ConcurrentLinkedQueue<>();
     private final Object reading = new Object();
     private final AtomicLong damagedUpTo = new AtomicLong();
+    private final AtomicLong unrepairedUpTo = new AtomicLong();
     private final List<Runnable> awaiting = new ArrayList<>(); // Actions that wait for the next fsync.
     private DurableStorage.@Nullable Identity identity;
     private @Nullable Meters meters;
@@ -223,6 +224,22 @@ public final class SharedJournal {
 
     void damaged(long upTo) {
         damagedUpTo.accumulateAndGet(upTo, Math::max);
+    }
+
+    /** Records a loss that was found while the host is running. Any thread may call this. */
+    void damagedWhileRunning(long upTo) {
+        unrepairedUpTo.accumulateAndGet(upTo, Math::max);
+        damaged(upTo);
+    }
+
+    /** Records that a compaction has replaced the journal below a position. */
+    void compacted(long below) {
+        unrepairedUpTo.updateAndGet(upTo -> upTo <= below ? 0 : upTo);
+    }
+
+    /** {@return whether this run has found a loss that no compaction has replaced yet} Any thread may call this. */
+    public boolean isDamaged() {
+        return unrepairedUpTo.get() > 0;
     }
 
     /**

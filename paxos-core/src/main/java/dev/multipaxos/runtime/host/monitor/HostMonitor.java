@@ -53,6 +53,9 @@ public final class HostMonitor {
         /** {@return for each group, what keeps the journal from being trimmed; empty if nothing does} */
         Stream<String> trimObstacles();
 
+        /** {@return whether a group has lost data that no snapshot has replaced yet} */
+        boolean hasDamagedGroup();
+
         /** {@return the number of threads that run the state machines} */
         int applyThreads();
 
@@ -119,6 +122,7 @@ public final class HostMonitor {
                 .durablePosition(journal.position())
                 .disk(journal.space())
                 .trimObstacle(trimObstacle())
+                .damaged(own.storage().damaged() || journal.isDamaged() || source.hasDamagedGroup())
                 .writing(Duration.ofNanos(storage.writingNanos()))
                 .pendingCalls(requests.count())
                 .pendingBytes(requests.bytes())
