@@ -459,15 +459,16 @@ public final class FileSnapshots implements SnapshotStore {
 
     /** Detects that another program has removed or shortened a file since it was written or read. */
     private void checkSize(Stored stored) {
-        String path = disk.describe(stored.name.file());
-        try (DiskFile file = disk.open(stored.name.file(), false)) {
-            if (file.size() != stored.fileBytes) {
-                failed(stored, StorageErrors.damagedSnapshot(path, file.size(), "its size has changed", null), NO_CHUNK);
+        String name = stored.name.file();
+        try (DiskFile file = disk.open(name, false)) {
+            long bytes = file.size();
+            if (bytes != stored.fileBytes) {
+                failed(stored, StorageErrors.damagedSnapshot(path(name), bytes, "its size has changed", null), NO_CHUNK);
             }
         } catch (NoSuchFileException e) {
-            failed(stored, notOpened(path, e), NO_CHUNK);
+            failed(stored, notOpened(path(name), e), NO_CHUNK);
         } catch (IOException e) {
-            LOG.debug("{}: its size is unknown", path, e); // This proves no loss. The next read reports the error.
+            LOG.debug("{}: its size is unknown", path(name), e); // This proves no loss. A read reports the error.
         }
     }
 

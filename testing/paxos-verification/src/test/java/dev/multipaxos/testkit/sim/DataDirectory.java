@@ -125,12 +125,12 @@ final class DataDirectory {
 
     private Layout layout() throws IOException {
         Layout layout = new Layout();
-        FileStorage.inspect(disk.copy(), layout);
+        FileStorage.inspect(disk, layout);
         return layout;
     }
 
     List<String> filesOf(FileKind kind) throws IOException {
-        Layout layout = layout();
+        Layout layout = kind.name().endsWith("SEGMENT") ? layout() : new Layout();
         List<String> segments = layout.segments;
         int active = segments.size() - 1;
         int uncovered = Math.min(active, layout.firstUncovered);
