@@ -98,7 +98,7 @@ public final class Replay {
     /**
      * Reports that records were lost at this position in the journal. A lost record may have superseded an earlier vote
      * in the affected slots, so such votes count as lost too. Chosen values stay valid. The ballots of the lost votes
-     * are unknown, but none is higher than {@code promisedAfter}. The node computes an upper bound again each time it
+     * are unknown, but none is higher than {@code promisedAfter}. The node computes a new upper bound each time it
      * starts, so the bound need not be written to the journal.
      *
      * @param slotFrom the first slot that the lost records may have affected; 0 if they affected none

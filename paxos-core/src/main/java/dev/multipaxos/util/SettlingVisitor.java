@@ -1,6 +1,5 @@
 package dev.multipaxos.util;
 
-import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.spi.DurableStorage;
 
 /**
@@ -9,6 +8,11 @@ import dev.multipaxos.spi.DurableStorage;
  */
 public interface SettlingVisitor extends DurableStorage.RecordVisitor {
 
-    /** {@return the slots whose chosen value is in the records visited so far, so that no later record is needed} */
-    SlotRanges settled(int group);
+    /** Consecutive slots. There are none if {@code last} is below {@code first}. */
+    record Slots(long first, long last) {
+        public static final Slots NONE = new Slots(1, 0);
+    }
+
+    /** {@return slots whose chosen value is in the records visited so far, so that no later record is needed} */
+    Slots settled(int group);
 }

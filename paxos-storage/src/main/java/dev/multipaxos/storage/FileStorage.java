@@ -1,6 +1,5 @@
 package dev.multipaxos.storage;
 
-import dev.multipaxos.storage.journal.DirectoryCheck;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
@@ -26,6 +25,7 @@ import dev.multipaxos.storage.journal.JournalReader;
 import dev.multipaxos.storage.journal.JournalRecovery;
 import dev.multipaxos.storage.journal.Trimmer;
 import dev.multipaxos.storage.snapshot.FileSnapshots;
+import dev.multipaxos.storage.verify.DirectoryCheck;
 import dev.multipaxos.storage.verify.Inspection;
 import dev.multipaxos.storage.verify.Scrubber;
 import java.io.Closeable;
@@ -377,7 +377,9 @@ public final class FileStorage implements DurableStorage {
                 reader = recovery.newReader();
                 return;
             }
-            index.segments().stream().filter(segment -> !segment.header.isSubstitute()).forEach(segment -> keys.files().addSegment(segment.name, segment.header.keys()));
+            index.segments().stream()
+                    .filter(segment -> !segment.header.isSubstitute())
+                    .forEach(segment -> keys.files().addSegment(segment.name, segment.header.keys()));
             pastCache = recovery.readPastCache();
             gauge.measure();
             SegmentPreallocator made = new SegmentPreallocator(
@@ -404,7 +406,8 @@ public final class FileStorage implements DurableStorage {
             if (opened.manifest().durable() < end.mark()) {
                 opened.replaceManifest(opened.manifest().durableTo(end.mark()));
             } else if (opened.manifest().bounds() == null && opened.manifest().durable() > 0) {
-                opened.replaceManifest(opened.manifest().durableTo(opened.manifest().durable()));
+                opened.replaceManifest(
+                        opened.manifest().durableTo(opened.manifest().durable()));
             }
             opened.diskReserve().ensureMinimum();
             gauge.measure();

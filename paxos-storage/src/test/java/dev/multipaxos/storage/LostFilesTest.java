@@ -4,7 +4,6 @@ import static dev.multipaxos.storage.Fixture.NODE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.multipaxos.util.SkippingVisitor;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage.DamageListener;
 import dev.multipaxos.spi.SnapshotStore;
@@ -16,6 +15,7 @@ import dev.multipaxos.storage.crypto.Keys;
 import dev.multipaxos.storage.directory.MemoryDisk;
 import dev.multipaxos.storage.format.JournalFiles;
 import dev.multipaxos.storage.format.Manifest;
+import dev.multipaxos.util.SkippingVisitor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

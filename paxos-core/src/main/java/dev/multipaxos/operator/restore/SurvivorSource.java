@@ -1,6 +1,5 @@
 package dev.multipaxos.operator.restore;
 
-import dev.multipaxos.util.SettlingVisitor;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
@@ -9,11 +8,13 @@ import dev.multipaxos.core.Value;
 import dev.multipaxos.operator.SurvivingStores;
 import dev.multipaxos.operator.SurvivingStores.Replica;
 import dev.multipaxos.runtime.execution.SnapshotInput;
+import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.runtime.journal.LogExtent;
 import dev.multipaxos.runtime.startup.RecordedStores;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.SettlingVisitor;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.Requirement;
@@ -271,8 +272,8 @@ public final class SurvivorSource implements RestoreSource {
         }
 
         @Override
-        public SlotRanges settled(int of) {
-            return slots.without(0, installed).without(chosenUpTo + 1, Long.MAX_VALUE);
+        public Slots settled(int of) {
+            return JournalMetadata.settled(slots, installed, chosenUpTo);
         }
 
         long lastFrom(long base) {

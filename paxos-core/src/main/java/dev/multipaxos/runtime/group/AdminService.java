@@ -1,6 +1,5 @@
 package dev.multipaxos.runtime.group;
 
-import java.util.concurrent.Executor;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.NodeStatus;
@@ -31,6 +30,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

@@ -8,8 +8,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Lets the storage check its files before the member reports its status, so that no member is declared safe to stop
- * with a file that has just vanished. The check runs on the storage thread, and its findings reach the event loop before
- * the waiting actions run. The list of waiting actions is owned by the event loop.
+ * with a file that has just vanished. The check runs on the storage thread, and its findings reach the event loop
+ * before the waiting actions run. The list of waiting actions is owned by the event loop.
  */
 public final class FileChecks {
     /** A status does not wait for a write that has already taken this long, because it must report a hanging disk. */

@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.journal;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.SlotRanges;
+import dev.multipaxos.util.SettlingVisitor;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.stored.BootstrapConfirmedRecord;
 import dev.multipaxos.wire.stored.Contacts;
@@ -109,11 +110,19 @@ public final class JournalMetadata {
         return installed == 0 ? null : new Record.Installed(installed, intact);
     }
 
-    /** {@return the slots whose last record holds the chosen value, unless that record is trimmed or lost} */
-    public SlotRanges chosenSlots() {
-        return chosenSlots(snapshot(), chosenUpTo);
+    /** Implements {@link SettlingVisitor#settled} for the records noted so far. */
+    public SettlingVisitor.Slots settled() {
+        return settled(chosenSlots(snapshot(), chosenUpTo), 0, chosenUpTo);
     }
 
+    /** {@return the last range of the recorded slots that are chosen and lie after the installed snapshot} */
+    public static SettlingVisitor.Slots settled(SlotRanges recorded, long installed, long chosenUpTo) {
+        SlotRanges slots = recorded.without(0, installed).without(chosenUpTo + 1, Long.MAX_VALUE);
+        int last = slots.count() - 1;
+        return last < 0 ? SettlingVisitor.Slots.NONE : new SettlingVisitor.Slots(slots.first(last), slots.last(last));
+    }
+
+    /** {@return the slots whose last record holds the chosen value, unless that record is trimmed or lost} */
     static SlotRanges chosenSlots(Record.@Nullable Installed snapshot, long chosenUpTo) {
         long covered = snapshot == null ? 0 : snapshot.slot();
         SlotRanges intact = snapshot == null ? SlotRanges.EMPTY : snapshot.intact();

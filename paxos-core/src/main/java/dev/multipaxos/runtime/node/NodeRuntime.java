@@ -1,6 +1,5 @@
 package dev.multipaxos.runtime.node;
 
-import dev.multipaxos.runtime.journal.FileChecks;
 import dev.multipaxos.NodeStatus.Role;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StopSafety;
@@ -16,6 +15,7 @@ import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.group.GroupStart;
 import dev.multipaxos.runtime.group.KeyRotationRequests;
 import dev.multipaxos.runtime.group.Wiring;
+import dev.multipaxos.runtime.journal.FileChecks;
 import dev.multipaxos.runtime.journal.JournalJob;
 import dev.multipaxos.runtime.leadership.LeadershipTransfers;
 import dev.multipaxos.runtime.loop.Job;
@@ -334,7 +334,10 @@ public final class NodeRuntime<C, R> {
                 settings.storage().recordEnd();
             }
         } catch (StorageException e) {
-            LOG.warn("node {} could not record the end of its journal, so it will start as after a crash", settings.node(), e);
+            LOG.warn(
+                    "node {} could not record the end of its journal, so it will start as after a crash",
+                    settings.node(),
+                    e);
         } finally {
             settings.storage().close();
             if (isInterrupted) {

@@ -1,7 +1,5 @@
 package dev.multipaxos.runtime.startup;
 
-import dev.multipaxos.util.SettlingVisitor;
-import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
@@ -9,6 +7,7 @@ import dev.multipaxos.core.Replay;
 import dev.multipaxos.runtime.journal.JournalGrowth;
 import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.SettlingVisitor;
 import dev.multipaxos.util.SkippingVisitor;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.stored.PeerStorageRecord;
@@ -82,8 +81,8 @@ final class JournalAtStart implements SkippingVisitor, SettlingVisitor {
     }
 
     @Override
-    public SlotRanges settled(int group) {
-        return journalMetadata.chosenSlots();
+    public Slots settled(int group) {
+        return journalMetadata.settled();
     }
 
     @Override

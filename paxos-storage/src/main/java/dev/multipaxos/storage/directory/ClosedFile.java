@@ -31,13 +31,14 @@ record ClosedFile(IdentityFile identity, Manifest manifest) {
     }
 
     /**
-     * {@return the copies; null if there are none, or if they are not known to be current} An earlier version leaves the
-     * file in place, but advances the manifest. A directory without segments was emptied on purpose.
+     * {@return the copies; null if there are none, or if they are not known to be current} An earlier version leaves
+     * the file in place, but advances the manifest. A directory without segments was emptied on purpose.
      */
     static @Nullable ClosedFile read(Disk disk) throws IOException {
         List<String> names = disk.list();
-        RedundantFile.Content content =
-                names.contains(FILE) && names.stream().anyMatch(Segment::isName) ? file(disk).readUnlessLost() : null;
+        RedundantFile.Content content = names.contains(FILE) && names.stream().anyMatch(Segment::isName)
+                ? file(disk).readUnlessLost()
+                : null;
         if (content == null) {
             return null;
         }
@@ -57,7 +58,8 @@ record ClosedFile(IdentityFile identity, Manifest manifest) {
         Manifest found = listed == null ? null : Manifest.decode(listed);
         IdentityFile original = owner == null ? null : IdentityFile.decode(owner);
         if ((original != null && original.storageId() != identity.storageId())
-                || (found != null && (found.storageId() != identity.storageId() || found.sequence() > manifest.sequence()))) {
+                || (found != null
+                        && (found.storageId() != identity.storageId() || found.sequence() > manifest.sequence()))) {
             return null;
         }
         // Only the manifest shows that no earlier version has changed the identity since.

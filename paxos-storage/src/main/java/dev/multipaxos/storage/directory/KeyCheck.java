@@ -1,11 +1,11 @@
 package dev.multipaxos.storage.directory;
 
-import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.crypto.Encryption;
 import dev.multipaxos.storage.crypto.Keyring;
 import dev.multipaxos.storage.disk.Disk;
 import dev.multipaxos.storage.disk.DiskFile;
+import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.storage.format.SegmentHeader;
 import dev.multipaxos.storage.format.SnapshotLayout;
 import dev.multipaxos.storage.format.SnapshotName;

@@ -1,8 +1,5 @@
 package dev.multipaxos.storage.directory;
 
-import java.nio.ByteBuffer;
-import java.util.Comparator;
-import dev.multipaxos.storage.format.BoundsTracker;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.StorageException.Code;
@@ -10,6 +7,7 @@ import dev.multipaxos.storage.crypto.Keyring;
 import dev.multipaxos.storage.crypto.SegmentKeys;
 import dev.multipaxos.storage.disk.Disk;
 import dev.multipaxos.storage.disk.DiskFile;
+import dev.multipaxos.storage.format.BoundsTracker;
 import dev.multipaxos.storage.format.ChainedCrc;
 import dev.multipaxos.storage.format.IdentityFile;
 import dev.multipaxos.storage.format.Manifest;
@@ -22,8 +20,10 @@ import dev.multipaxos.storage.io.RedundantFile;
 import dev.multipaxos.storage.io.StorageErrors;
 import dev.multipaxos.storage.io.Writes;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -190,7 +190,8 @@ public final class StorageDirectory {
     public void salvage(int node, Bytes bootstrapRecord) throws IOException {
         keyring.choose();
         restoreFromCopies();
-        IdentityFile found = IdentityFile.decode(identityFile(disk, IdentityFile.FORMAT).read());
+        IdentityFile found =
+                IdentityFile.decode(identityFile(disk, IdentityFile.FORMAT).read());
         checkOwner(found, node, bootstrapRecord);
         RedundantFile.Content content = manifestFile(disk).readUnlessLost();
         Manifest listed = content == null ? Manifest.first(found.storageId(), 0) : Manifest.decode(content);
@@ -299,7 +300,9 @@ public final class StorageDirectory {
             return;
         }
         Manifest found = listed == null ? null : Manifest.decode(listed);
-        if (found != null && (found.storageId() != owner().storageId() || found.bootCount() > manifest().bootCount())) {
+        if (found != null
+                && (found.storageId() != owner().storageId()
+                        || found.bootCount() > manifest().bootCount())) {
             throw StorageErrors.takenOver(path());
         }
         restore(listed, identity, new ClosedFile(owner(), manifest()));

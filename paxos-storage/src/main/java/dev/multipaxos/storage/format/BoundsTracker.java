@@ -34,7 +34,7 @@ public final class BoundsTracker {
         return Collections.unmodifiableMap(groups);
     }
 
-    /** {@return the bounds for a manifest} The tracker forgets the segments and groups that the manifest has trimmed. */
+    /** {@return the bounds for a manifest} Segments and groups that the manifest has trimmed are forgotten. */
     public JournalBounds of(Manifest manifest, long lastBatch, int lastCrc) {
         starts.keySet().retainAll(new HashSet<>(manifest.segments()));
         groups.values().removeIf(group -> group.end() <= manifest.start());

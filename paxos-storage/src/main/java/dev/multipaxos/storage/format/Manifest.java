@@ -1,6 +1,5 @@
 package dev.multipaxos.storage.format;
 
-import org.jspecify.annotations.Nullable;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.io.RedundantFile;
 import dev.multipaxos.storage.io.StorageErrors;
@@ -15,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The list of the directory's contents, stored in {@code MANIFEST} and always replaced as a unit. In format 1, the
@@ -108,7 +108,8 @@ public record Manifest(
     }
 
     public ByteBuffer encode() {
-        ByteBuffer payload = ByteBuffer.allocate(48 + 8 * segments.size() + 20 * trims.size() + (bounds == null ? 0 : bounds.bytes()))
+        ByteBuffer payload = ByteBuffer.allocate(
+                        48 + 8 * segments.size() + 20 * trims.size() + (bounds == null ? 0 : bounds.bytes()))
                 .order(ByteOrder.LITTLE_ENDIAN);
         payload.putLong(sequence).putLong(storageId).putLong(bootCount).putLong(durable);
         payload.putInt(segments.size());

@@ -1,12 +1,12 @@
 package dev.multipaxos.storage.format;
 
-import org.jspecify.annotations.Nullable;
-import java.nio.file.NoSuchFileException;
-import java.io.IOException;
-import dev.multipaxos.storage.disk.DiskFile;
 import dev.multipaxos.storage.disk.Disk;
+import dev.multipaxos.storage.disk.DiskFile;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.HexFormat;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** One file of the journal. */
 public final class Segment {

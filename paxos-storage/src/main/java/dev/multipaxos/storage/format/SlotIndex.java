@@ -131,7 +131,10 @@ public final class SlotIndex {
 
     private void extend(int offset, int offsetEnd, int previousCrc) {
         int current = segmentsGone + segments.size() - 1;
-        if (isBlockEnded || blocks == 0 || segment[blocks - 1] != current || offset - start[blocks - 1] >= BLOCK_BYTES) {
+        if (isBlockEnded
+                || blocks == 0
+                || segment[blocks - 1] != current
+                || offset - start[blocks - 1] >= BLOCK_BYTES) {
             if (blocks == segment.length) {
                 segment = Arrays.copyOf(segment, 2 * blocks);
                 start = Arrays.copyOf(start, 2 * blocks);

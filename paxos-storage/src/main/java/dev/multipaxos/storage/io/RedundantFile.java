@@ -1,12 +1,12 @@
 package dev.multipaxos.storage.io;
 
 import dev.multipaxos.spi.StorageException;
-import java.nio.file.NoSuchFileException;
 import dev.multipaxos.storage.disk.Disk;
 import dev.multipaxos.storage.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.file.NoSuchFileException;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 

@@ -12,7 +12,7 @@ public final class StorageErrors {
     private static final String REPLACE =
             " If you cannot restore the disk to its previous state, this member is lost. Replace it while the"
                     + " other members are a majority (docs/guide/replacing-a-node.md). Otherwise rebuild the cluster"
- + " with paxos recover, or restore a backup (docs/guide/recovery.md).";
+                    + " with paxos recover, or restore a backup (docs/guide/recovery.md).";
 
     private StorageErrors() {}
 

@@ -1,6 +1,5 @@
 package dev.multipaxos.storage.journal;
 
-import dev.multipaxos.storage.format.SegmentScan;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.storage.crypto.ContentCipher;
 import dev.multipaxos.storage.crypto.SegmentKeys;
@@ -13,6 +12,7 @@ import dev.multipaxos.storage.format.ChainedCrc;
 import dev.multipaxos.storage.format.RecordLayout;
 import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.storage.format.SegmentHeader;
+import dev.multipaxos.storage.format.SegmentScan;
 import dev.multipaxos.storage.format.SegmentSummary;
 import dev.multipaxos.storage.format.SlotIndex;
 import dev.multipaxos.storage.io.Writes;
@@ -262,7 +262,7 @@ public final class Journal {
     }
 
     /** Continues in a new segment. */
-    void roll() throws IOException {
+    public void roll() throws IOException {
         sync();
         rotate(batch.bytes());
         begin(); // Store the boot count in the new segment, because all earlier segments may be trimmed.
@@ -272,7 +272,7 @@ public final class Journal {
      * {@return whether the file under the active segment's name is the one being written} An older copy of the file
      * lacks the last batch, or the batch that was the last one at the previous call.
      */
-    boolean isInPlace() throws IOException {
+    public boolean isInPlace() throws IOException {
         try (DiskFile found = segment.open(directory.disk())) {
             SegmentScan scan = new SegmentScan(directory.disk(), segment, found, chainedCrc);
             boolean isSame = found.size() >= segment.header.bytes()

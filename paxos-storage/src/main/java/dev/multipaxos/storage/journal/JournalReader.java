@@ -1,6 +1,5 @@
 package dev.multipaxos.storage.journal;
 
-import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage.RecordVisitor;
 import dev.multipaxos.spi.StorageException;
@@ -16,8 +15,10 @@ import dev.multipaxos.storage.format.SegmentScan;
 import dev.multipaxos.storage.format.SegmentSummary;
 import dev.multipaxos.storage.format.SlotIndex;
 import dev.multipaxos.storage.io.StorageErrors;
+import dev.multipaxos.util.SettlingVisitor.Slots;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -162,9 +163,8 @@ public final class JournalReader {
                 continue;
             }
             if (corruptRange != null) {
-                SlotRanges lost = unreplaced(record, found.subList(i + 1, found.size()));
-                for (int range = 0; range < lost.count(); range++) {
-                    corruptRange.reportTo(visitor, group, lost.first(range), lost.last(range), 0, 0);
+                for (Slots lost : unreplaced(record, found.subList(i + 1, found.size()))) {
+                    corruptRange.reportTo(visitor, group, lost.first(), lost.last(), 0, 0);
                 }
             } else {
                 try {
@@ -180,13 +180,21 @@ public final class JournalReader {
     }
 
     /** {@return the slots of a corrupt region whose latest record is not among the intact records after it} */
-    private static SlotRanges unreplaced(Found corrupt, List<Found> later) {
-        SlotRanges lost = SlotRanges.EMPTY;
-        if (corrupt.slotFrom <= corrupt.slotTo) {
-            lost = lost.with(corrupt.slotFrom, corrupt.slotTo);
+    private static List<Slots> unreplaced(Found corrupt, List<Found> later) {
+        List<Found> intact = later.stream()
+                .filter(record -> record.corruptRange == null && record.slotFrom <= corrupt.slotTo)
+                .sorted(Comparator.comparingLong(Found::slotFrom))
+                .toList();
+        List<Slots> lost = new ArrayList<>();
+        long next = corrupt.slotFrom;
+        for (Found record : intact) {
+            if (record.slotFrom > next) {
+                lost.add(new Slots(next, record.slotFrom - 1));
+            }
+            next = Math.max(next, record.slotTo + 1);
         }
-        for (Found record : later) {
-            lost = record.corruptRange == null ? lost.without(record.slotFrom, record.slotTo) : lost;
+        if (next <= corrupt.slotTo) {
+            lost.add(new Slots(next, corrupt.slotTo));
         }
         return lost;
     }

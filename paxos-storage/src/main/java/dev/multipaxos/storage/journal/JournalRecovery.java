@@ -1,10 +1,5 @@
 package dev.multipaxos.storage.journal;
 
-import java.util.TreeMap;
-import java.util.Map;
-import dev.multipaxos.util.SettlingVisitor;
-import dev.multipaxos.core.SlotRanges;
-import dev.multipaxos.storage.format.JournalBounds;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage.RecordVisitor;
 import dev.multipaxos.spi.StorageException;
@@ -17,16 +12,21 @@ import dev.multipaxos.storage.disk.DiskFile;
 import dev.multipaxos.storage.format.BatchSummary;
 import dev.multipaxos.storage.format.ChainedCrc;
 import dev.multipaxos.storage.format.CorruptRange;
+import dev.multipaxos.storage.format.JournalBounds;
 import dev.multipaxos.storage.format.Manifest;
 import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.storage.format.SegmentHeader;
 import dev.multipaxos.storage.format.SegmentScan;
 import dev.multipaxos.storage.format.SlotIndex;
 import dev.multipaxos.storage.io.StorageErrors;
+import dev.multipaxos.util.SettlingVisitor;
+import dev.multipaxos.util.SettlingVisitor.Slots;
 import dev.multipaxos.util.SkippingVisitor;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -120,7 +120,10 @@ public final class JournalRecovery {
         }
         for (SkippedSegment old : skipped) {
             index.add(old.segment, old.summary());
-            old.summary().groups().forEach((group, extent) -> directory.bounds().add(group, new JournalBounds.Group(0, 0, extent.slotTo(), old.end())));
+            old.summary()
+                    .groups()
+                    .forEach((group, extent) ->
+                            directory.bounds().add(group, new JournalBounds.Group(0, 0, extent.slotTo(), old.end())));
         }
         int last = segments.size() - 1;
         for (int i = skipped.size(); i < last; i++) {
@@ -333,8 +336,9 @@ public final class JournalRecovery {
      */
     private void reportGap(SegmentScan scan, long from, long end) throws IOException {
         JournalBounds bounds = directory.manifest().bounds();
-        Map<Integer, JournalBounds.Group> groups =
-                bounds != null ? bounds.groups() : new TreeMap<>(directory.bounds().groups());
+        Map<Integer, JournalBounds.Group> groups = bounds != null
+                ? bounds.groups()
+                : new TreeMap<>(directory.bounds().groups());
         CorruptRange corruptRange = new CorruptRange(scan.path(), from);
         marks.clear();
         for (Map.Entry<Integer, JournalBounds.Group> entry : groups.entrySet()) {
@@ -343,25 +347,36 @@ public final class JournalRecovery {
             if (bounds != null && limits.end() <= positionOf(from)) {
                 continue;
             }
-            SlotRanges lost = limits.slot() == 0 ? SlotRanges.EMPTY : SlotRanges.of(1, limits.slot());
-            if (visitor instanceof SettlingVisitor settling) {
-                lost = lost.without(settling.settled(group));
-            }
-            if (isRecordedEnd(end) && visitor instanceof SkippingVisitor state && !lost.without(0, state.coveredUpTo(group)).isEmpty()) {
-                throw StorageErrors.damaged(scan.path(), from, "the end of the journal is gone, so this node's last votes are lost", null);
-            }
-            for (int i = 0; i < Math.max(1, lost.count()); i++) {
-                long first = lost.isEmpty() ? 0 : lost.first(i);
-                long last = lost.isEmpty() ? 0 : lost.last(i);
-                corruptRange.reportTo(visitor, group, first, last, limits.round(), limits.node());
-                marks.touch(group, limits.round(), limits.node(), first, last);
+            for (Slots lost : unsettled(group, limits.slot())) {
+                if (isRecordedEnd(end)
+                        && visitor instanceof SkippingVisitor state
+                        && lost.last() > Math.max(0, state.coveredUpTo(group))) {
+                    throw StorageErrors.damaged(
+                            scan.path(),
+                            from,
+                            "the end of the journal is gone, so this node's last votes are lost",
+                            null);
+                }
+                corruptRange.reportTo(visitor, group, lost.first(), lost.last(), limits.round(), limits.node());
+                marks.touch(group, limits.round(), limits.node(), lost.first(), lost.last());
             }
         }
         noteDamaged(scan, from, end);
     }
 
+    /** {@return the slots up to the given one that the visitor has not settled; the range 0 to 0 if there are none} */
+    private List<Slots> unsettled(int group, long highest) {
+        Slots settled = visitor instanceof SettlingVisitor settling ? settling.settled(group) : Slots.NONE;
+        List<Slots> rest = Stream.of(
+                        new Slots(1, Math.min(highest, settled.first() - 1)), new Slots(settled.last() + 1, highest))
+                .filter(slots -> slots.first() <= slots.last())
+                .toList();
+        return rest.isEmpty() ? List.of(new Slots(0, 0)) : rest;
+    }
+
     private boolean isRecordedEnd(long offset) {
-        return directory.manifest().isFinal() && positionOf(offset) == directory.manifest().durable();
+        return directory.manifest().isFinal()
+                && positionOf(offset) == directory.manifest().durable();
     }
 
     private void noteDamaged(SegmentScan scan, long from, long end) {

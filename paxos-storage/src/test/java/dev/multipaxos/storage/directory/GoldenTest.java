@@ -4,7 +4,6 @@ import static dev.multipaxos.storage.Fixture.FOUNDING;
 import static dev.multipaxos.storage.Fixture.NODE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage.Identity;
 import dev.multipaxos.spi.SnapshotStore;
@@ -17,6 +16,7 @@ import dev.multipaxos.storage.crypto.Keys;
 import dev.multipaxos.storage.disk.FileSystemDisk;
 import dev.multipaxos.storage.format.IdentityFile;
 import dev.multipaxos.storage.format.Manifest;
+import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.storage.io.RedundantFile;
 import java.io.IOException;
 import java.net.URISyntaxException;

@@ -22,7 +22,9 @@ class GroupIndexTest {
         assertThat(index.dropBefore(1, 1)).isTrue();
 
         assertThat(index.count).isEqualTo(1);
-        assertThat(index.block).as("numbered from 0 again, so that it cannot overflow").startsWith(0);
+        assertThat(index.block)
+                .as("numbered from 0 again, so that it cannot overflow")
+                .startsWith(0);
         assertThat(index.bytes).startsWith(200);
         assertThat(index.slotFrom).startsWith(3);
         assertThat(index.slotTo).startsWith(12);

@@ -310,7 +310,8 @@ class RecoveryTest {
             MemoryDisk disk = many.copy();
             disk.remove(name);
             StorageException missing = refusal(() -> Fixture.contents(disk));
-            boolean isLast = name.equals(JournalFiles.segment(many, many.journals().size() - 1));
+            boolean isLast =
+                    name.equals(JournalFiles.segment(many, many.journals().size() - 1));
             assertThat(missing.code()).isEqualTo(isLast ? Code.MISSING_FILE : Code.DAMAGED);
             assertThat(missing).hasMessageContaining(name);
         }

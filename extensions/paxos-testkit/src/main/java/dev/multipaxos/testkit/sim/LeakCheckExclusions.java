@@ -42,7 +42,7 @@ final class LeakCheckExclusions {
             storage.format.SlotIndex *
             storage.format.BoundsTracker groups starts
             storage.FileStorage idleCalls
-            storage.journal.DirectoryCheck checksSinceLoss knownSnapshots
+            storage.verify.DirectoryCheck checksSinceLoss knownSnapshots
             storage.journal.JournalReader skipped
             storage.journal.Trimmer keepBytes
             # threads, sizes, and resources that are kept for reuse

@@ -4,10 +4,12 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.SlotRanges;
+import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.SettlingVisitor;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.Requirement;
 import dev.multipaxos.wire.WireException;
@@ -124,11 +126,11 @@ public final class GroupStorage implements DurableStorage {
     }
 
     /**
-     * {@return the chosen slots whose records were found so far} A slot can be chosen and still lack its record, because
-     * a compaction has moved the record to a later position.
+     * {@return the chosen slots whose records were found so far} A slot can be chosen and still lack its record,
+     * because a compaction has moved the record to a later position.
      */
-    synchronized SlotRanges settled() {
-        return held.slots().without(0, installed).without(chosenUpTo + 1, Long.MAX_VALUE);
+    synchronized SettlingVisitor.Slots settled() {
+        return JournalMetadata.settled(held.slots(), installed, chosenUpTo);
     }
 
     HeldRecords held() {

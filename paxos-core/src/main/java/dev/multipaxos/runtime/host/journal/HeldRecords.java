@@ -1,8 +1,8 @@
 package dev.multipaxos.runtime.host.journal;
 
-import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
+import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.spi.DurableStorage.RecordVisitor;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,13 +1,12 @@
 package dev.multipaxos.runtime.host.journal;
 
-import dev.multipaxos.util.SettlingVisitor;
-import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.runtime.journal.JournalGrowth;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.DurableStorage.GroupTrim;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.SettlingVisitor;
 import dev.multipaxos.util.SkippingVisitor;
 import dev.multipaxos.wire.BootstrapConfig;
 import java.io.IOException;
@@ -95,12 +94,12 @@ final class SharedReplay implements SkippingVisitor, SettlingVisitor {
     }
 
     @Override
-    public SlotRanges settled(int number) {
+    public Slots settled(int number) {
         if (number == BootstrapConfig.CATALOG) {
-            return catalog instanceof SettlingVisitor settling ? settling.settled(number) : SlotRanges.EMPTY;
+            return catalog instanceof SettlingVisitor settling ? settling.settled(number) : Slots.NONE;
         }
         GroupStorage part = journal.parts().get(number);
-        return part == null ? SlotRanges.EMPTY : part.settled();
+        return part == null ? Slots.NONE : part.settled();
     }
 
     @Override

@@ -100,7 +100,7 @@ final class OuterMutants {
                                 "TAIL_READ_THROUGH_THE_CACHE",
                                 "recovery trusts journal records that are in the page cache but may never have reached"
                                         + " the disk",
-                                "disk.openPastCache(segment.name)",
+                                "segment.openPastCache(disk)",
                                 "disk.open(segment.name, false)")
                         .foundBy("storage.PowerLossTest.data_that_exists_only_in_the_page_cache_is_not_recovered"),
                 storage(

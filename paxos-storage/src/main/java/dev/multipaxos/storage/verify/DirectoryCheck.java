@@ -1,4 +1,4 @@
-package dev.multipaxos.storage.journal;
+package dev.multipaxos.storage.verify;
 
 import dev.multipaxos.spi.DurableStorage.DamageListener;
 import dev.multipaxos.spi.SnapshotStore;
@@ -7,6 +7,7 @@ import dev.multipaxos.storage.directory.StorageDirectory;
 import dev.multipaxos.storage.disk.DiskFile;
 import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.storage.format.SlotIndex;
+import dev.multipaxos.storage.journal.Journal;
 import dev.multipaxos.storage.snapshot.FileSnapshots;
 import java.io.IOException;
 import java.util.List;
@@ -78,7 +79,8 @@ public final class DirectoryCheck {
     private void findLost(List<Segment> segments) throws IOException {
         for (int i = 0; i < segments.size(); i++) {
             Segment segment = segments.get(i);
-            if (!segment.isLost && !(i + 1 < segments.size() ? isWhole(segment, segments.get(i + 1)) : journal.isInPlace())) {
+            if (!segment.isLost
+                    && !(i + 1 < segments.size() ? isWhole(segment, segments.get(i + 1)) : journal.isInPlace())) {
                 LOG.warn(
                         "{}: was deleted, shortened or replaced. The node replaces the lost data by taking a snapshot."
                                 + " Make sure that no other program changes this directory",
