@@ -132,8 +132,8 @@ public final class Replay {
     }
 
     /**
-     * {@return all slots whose last record may be lost, including chosen slots} The journal may be out of date for these
-     * slots.
+     * {@return all slots whose last record may be lost, including chosen slots} The journal may be out of date for
+     * these slots.
      */
     public SlotRanges lost() {
         return lost;

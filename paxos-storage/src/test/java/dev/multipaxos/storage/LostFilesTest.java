@@ -176,6 +176,10 @@ class LostFilesTest implements DamageListener {
         loss.apply(disk, active());
 
         assertThatThrownBy(() -> assertAccountedFor(disk)).hasMessageContaining("paxos recover");
+        try (FileStorage storage = on(disk)) {
+            storage.salvage();
+            assertThat(Fixture.startToleratingCorruption(storage).lost).isNotEmpty();
+        }
         disk.remove(Manifest.FILE);
         try (FileStorage storage = on(disk)) {
             storage.salvage();
@@ -298,6 +302,18 @@ class LostFilesTest implements DamageListener {
             write(storage, 1);
         }
         assertThat(assertAccountedFor(disk).found).hasSize(3);
+    }
+
+    @Test
+    void an_emptied_segment_is_reported_even_if_it_is_sealed_before_the_next_check() throws Exception {
+        try (FileStorage storage = on(disk)) {
+            Fixture.start(storage);
+            write(storage, 2);
+            Arrays.fill(disk.bytes(active()), (byte) 0);
+            write(storage, 30);
+            storage.checkFiles();
+            assertThat(damagedUpTo).hasSize(1);
+        }
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.multipaxos.storage.directory;
 
+import dev.multipaxos.storage.format.JournalBounds;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.StorageException.Code;
@@ -62,6 +63,7 @@ public final class StorageDirectory {
     private final Keyring keyring;
     private final BoundsTracker bounds = new BoundsTracker();
     private boolean isSalvaged;
+    private boolean lacksLastSegment;
     private @Nullable IdentityFile identityFile;
     private volatile @Nullable Manifest manifest; // Replaced by the storage thread.
 
@@ -93,6 +95,11 @@ public final class StorageDirectory {
     /** {@return whether the directory was opened with {@link #salvage}} */
     public boolean isSalvaged() {
         return isSalvaged;
+    }
+
+    /** {@return whether a salvaged directory has lost the last segment that its manifest lists, or the end of it} */
+    public boolean lacksLastSegment() {
+        return lacksLastSegment;
     }
 
     public IdentityFile owner() {
@@ -216,6 +223,18 @@ public final class StorageDirectory {
                 .sorted(Comparator.comparingLong(SegmentHeader::logicalStart))
                 .map(SegmentHeader::segment)
                 .toList();
+        String last = Segment.name(listed.segments().get(listed.segments().size() - 1));
+        if (ids.isEmpty() && names.stream().allMatch(name -> SnapshotName.parse(name) == null)) {
+            throw StorageErrors.missing(disk.describe(last), "no segment or snapshot is left");
+        }
+        SegmentHeader lastHeader = header(disk, last);
+        try (DiskFile file = Segment.open(disk, last)) {
+            lacksLastSegment = content != null && (lastHeader == null || file.size() < lastHeader.bytes());
+        }
+        JournalBounds known = listed.bounds();
+        if (known != null) {
+            known.groups().forEach(bounds::add);
+        }
         Manifest salvaged = new Manifest(
                 0, found.storageId(), Integer.MAX_VALUE, listed.durable(), ids, listed.start(), listed.trims());
         new KeyCheck(disk, keyring).run(salvaged.names(), names, found.cluster());

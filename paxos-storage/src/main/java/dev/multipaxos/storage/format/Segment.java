@@ -30,6 +30,9 @@ public final class Segment {
     /** Whether the file was found to be missing or incomplete. Owned by the storage thread. */
     public boolean isLost;
 
+    /** Whether the file was no longer the one being written when it was sealed. Owned by the storage thread. */
+    public boolean wasReplaced;
+
     public Segment(SegmentHeader header) {
         this(header, false);
     }

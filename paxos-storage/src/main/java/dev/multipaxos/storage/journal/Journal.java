@@ -1,5 +1,7 @@
 package dev.multipaxos.storage.journal;
 
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.storage.crypto.ContentCipher;
 import dev.multipaxos.storage.crypto.SegmentKeys;
@@ -46,6 +48,8 @@ public final class Journal {
      * a new segment is started.
      */
     private static final int MEASURES_PER_SEGMENT = 16;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Journal.class);
 
     private final StorageDirectory directory;
     private final SegmentPreallocator segmentPreallocator;
@@ -226,13 +230,18 @@ public final class Journal {
                 number + 1,
                 spare.usedBefore(),
                 SegmentKeys.of(directory.keyring().beginSegment()));
+        try {
+            segment.wasReplaced = !isInPlace(); // Only the size of a sealed segment is checked later.
+        } catch (IOException e) {
+            LOG.debug("{}: could not be checked", path(), e);
+        }
         DiskFile left = file;
         file = spare.file(); // Assigned now, so that close() finds the file even if the following steps fail.
         try {
             header.write(file);
             directory.bounds().add(header);
             directory.replaceManifest(directory.manifest().with(spare.segment(), durable));
-            if (!segment.isLost) {
+            if (!segment.isLost && !segment.wasReplaced) {
                 index.summary().write(left, segment, header, chainedCrc);
             }
         } finally {

@@ -106,6 +106,10 @@ public final class JournalRecovery {
      */
     public Journal.@Nullable End run() throws IOException {
         List<Segment> segments = SegmentChain.read(directory);
+        if (segments.isEmpty()
+                || segments.get(0).header.logicalStart() > directory.manifest().start()) {
+            reportGap(disk.describe(""), 0, 0); // Only a salvaged journal can lack its first segments.
+        }
         if (segments.isEmpty()) {
             return null;
         }
@@ -147,7 +151,7 @@ public final class JournalRecovery {
                 at = replayBatch(scan, at, limit);
             }
             if (limit < end) {
-                reportGap(scan, limit, limit);
+                reportGap(scan.path(), limit, limit);
             }
             boolean isLinked = crc == following.previousCrc() && batch == following.firstBatch() - 1;
             if (!isLinked && !following.isSubstitute() && !directory.isSalvaged()) {
@@ -325,21 +329,22 @@ public final class JournalRecovery {
         if (!isBounded && !directory.isSalvaged()) {
             throw StorageErrors.stateLost(scan.path(), start);
         }
-        reportGap(scan, start, end);
+        reportGap(scan.path(), start, end);
+        noteDamaged(scan, start, end);
         return end;
     }
 
     /**
      * Reports the worst that a gap can have held: for each group that wrote after the gap began, the highest promise
      * and all slots up to the highest one. The only exception is the slots that the visitor has already settled. In a
-     * salvaged journal, the gap may have replaced any record before it.
+     * salvaged journal, the gap may have replaced any record before it, and may have held a later slot.
      */
-    private void reportGap(SegmentScan scan, long from, long end) throws IOException {
+    private void reportGap(String path, long from, long end) throws IOException {
         JournalBounds bounds = directory.manifest().bounds();
         Map<Integer, JournalBounds.Group> groups = bounds != null
                 ? bounds.groups()
                 : new TreeMap<>(directory.bounds().groups());
-        CorruptRange corruptRange = new CorruptRange(scan.path(), from);
+        CorruptRange corruptRange = new CorruptRange(path, from);
         marks.clear();
         for (Map.Entry<Integer, JournalBounds.Group> entry : groups.entrySet()) {
             int group = entry.getKey();
@@ -347,12 +352,12 @@ public final class JournalRecovery {
             if (bounds != null && limits.end() <= positionOf(from)) {
                 continue;
             }
-            for (Slots lost : unsettled(group, limits.slot())) {
+            for (Slots lost : unsettled(group, limits.slot() + (bounds == null ? 1 : 0))) {
                 if (isRecordedEnd(end)
                         && visitor instanceof SkippingVisitor state
                         && lost.last() > Math.max(0, state.coveredUpTo(group))) {
                     throw StorageErrors.damaged(
-                            scan.path(),
+                            path,
                             from,
                             "the end of the journal is gone, so this node's last votes are lost",
                             null);
@@ -361,7 +366,6 @@ public final class JournalRecovery {
                 marks.touch(group, limits.round(), limits.node(), lost.first(), lost.last());
             }
         }
-        noteDamaged(scan, from, end);
     }
 
     /** {@return the slots up to the given one that the visitor has not settled; the range 0 to 0 if there are none} */
@@ -439,6 +443,9 @@ public final class JournalRecovery {
         if (directory.isSalvaged()) {
             for (long at = from; at < end; ) {
                 at = replayBatch(scan, at, end);
+            }
+            if (directory.lacksLastSegment() || positionOf(end) < directory.manifest().durable()) {
+                reportGap(scan.path(), end, end);
             }
             return null;
         }

@@ -93,7 +93,7 @@ public final class DirectoryCheck {
 
     private boolean isWhole(Segment sealed, Segment next) throws IOException {
         try (DiskFile file = sealed.open(directory.disk())) {
-            return file.size() >= next.header.previousEnd();
+            return !sealed.wasReplaced && file.size() >= next.header.previousEnd();
         }
     }
 
