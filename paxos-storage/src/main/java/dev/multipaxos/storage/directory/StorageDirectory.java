@@ -1,6 +1,5 @@
 package dev.multipaxos.storage.directory;
 
-import dev.multipaxos.storage.format.JournalBounds;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.StorageException.Code;
@@ -11,6 +10,7 @@ import dev.multipaxos.storage.disk.DiskFile;
 import dev.multipaxos.storage.format.BoundsTracker;
 import dev.multipaxos.storage.format.ChainedCrc;
 import dev.multipaxos.storage.format.IdentityFile;
+import dev.multipaxos.storage.format.JournalBounds;
 import dev.multipaxos.storage.format.Manifest;
 import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.storage.format.SegmentHeader;

@@ -1,7 +1,5 @@
 package dev.multipaxos.storage.journal;
 
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.storage.crypto.ContentCipher;
 import dev.multipaxos.storage.crypto.SegmentKeys;
@@ -20,6 +18,8 @@ import dev.multipaxos.storage.format.SlotIndex;
 import dev.multipaxos.storage.io.Writes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Writes the journal. A batch costs one gathering write and one fsync. The journal moves to the next segment only when

@@ -357,10 +357,7 @@ public final class JournalRecovery {
                         && visitor instanceof SkippingVisitor state
                         && lost.last() > Math.max(0, state.coveredUpTo(group))) {
                     throw StorageErrors.damaged(
-                            path,
-                            from,
-                            "the end of the journal is gone, so this node's last votes are lost",
-                            null);
+                            path, from, "the end of the journal is gone, so this node's last votes are lost", null);
                 }
                 corruptRange.reportTo(visitor, group, lost.first(), lost.last(), limits.round(), limits.node());
                 marks.touch(group, limits.round(), limits.node(), lost.first(), lost.last());
@@ -444,7 +441,8 @@ public final class JournalRecovery {
             for (long at = from; at < end; ) {
                 at = replayBatch(scan, at, end);
             }
-            if (directory.lacksLastSegment() || positionOf(end) < directory.manifest().durable()) {
+            if (directory.lacksLastSegment()
+                    || positionOf(end) < directory.manifest().durable()) {
                 reportGap(scan.path(), end, end);
             }
             return null;

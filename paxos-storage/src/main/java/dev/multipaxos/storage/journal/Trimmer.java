@@ -86,7 +86,8 @@ public final class Trimmer {
         }
         long start = index.segment(count).header.logicalStart();
         for (Segment old : index.segments().subList(0, count)) {
-            if (old.isLost || old.wasReplaced) { // Without its header, a later start could not recognize the file as trimmed.
+            if (old.isLost
+                    || old.wasReplaced) { // Without its header, a later start could not recognize the file as trimmed.
                 StorageDirectory.deleteIfPossible(directory.disk(), old.name);
             }
         }
