@@ -15,6 +15,7 @@ import dev.multipaxos.storage.crypto.Keys;
 import dev.multipaxos.storage.directory.MemoryDisk;
 import dev.multipaxos.storage.format.JournalFiles;
 import dev.multipaxos.storage.format.Manifest;
+import dev.multipaxos.util.SkippingVisitor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -175,6 +176,10 @@ class LostFilesTest implements DamageListener {
         loss.apply(disk, active());
 
         assertThatThrownBy(() -> assertAccountedFor(disk)).hasMessageContaining("paxos recover");
+        try (FileStorage storage = on(disk)) {
+            storage.salvage();
+            assertThat(Fixture.startToleratingCorruption(storage).lost).isNotEmpty();
+        }
         disk.remove(Manifest.FILE);
         try (FileStorage storage = on(disk)) {
             storage.salvage();
@@ -182,6 +187,39 @@ class LostFilesTest implements DamageListener {
             assertThat(found).hasSizeGreaterThan(30).isEqualTo(written.subList(0, found.size()));
         }
         assertThatThrownBy(() -> assertAccountedFor(disk)).hasMessageContaining("MANIFEST is missing");
+    }
+
+    @Test
+    void a_member_that_has_lost_its_last_votes_starts_only_if_its_state_covers_them() throws Exception {
+        writeAndStop();
+        disk.remove(active());
+        for (int attempt = 0; attempt < 2; attempt++) {
+            assertThatThrownBy(() -> startWithStateOf(59)).hasMessageContaining("last votes are lost");
+        }
+        startWithStateOf(60);
+    }
+
+    private void startWithStateOf(long slot) throws StorageException {
+        try (FileStorage storage = on(disk)) {
+            storage.open(NODE, Fixture.FOUNDING);
+            storage.replay(new SkippingVisitor() {
+                @Override
+                public long coveredUpTo(int group) {
+                    return slot;
+                }
+
+                @Override
+                public boolean allowsSkipping(int group, int kind, Bytes body) {
+                    return true;
+                }
+
+                @Override
+                public void record(int group, int kind, long slotFrom, long slotTo, Bytes body) {}
+
+                @Override
+                public void damaged(int group, long slotFrom, long slotTo, long round, int node) {}
+            });
+        }
     }
 
     @Test
@@ -264,6 +302,18 @@ class LostFilesTest implements DamageListener {
             write(storage, 1);
         }
         assertThat(assertAccountedFor(disk).found).hasSize(3);
+    }
+
+    @Test
+    void an_emptied_segment_is_reported_even_if_it_is_sealed_before_the_next_check() throws Exception {
+        try (FileStorage storage = on(disk)) {
+            Fixture.start(storage);
+            write(storage, 2);
+            Arrays.fill(disk.bytes(active()), (byte) 0);
+            write(storage, 30);
+            storage.checkFiles();
+            assertThat(damagedUpTo).hasSize(1);
+        }
     }
 
     @Test

@@ -1,8 +1,5 @@
 package dev.multipaxos.storage.directory;
 
-import java.nio.ByteBuffer;
-import java.util.Comparator;
-import dev.multipaxos.storage.format.BoundsTracker;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.StorageException.Code;
@@ -10,8 +7,10 @@ import dev.multipaxos.storage.crypto.Keyring;
 import dev.multipaxos.storage.crypto.SegmentKeys;
 import dev.multipaxos.storage.disk.Disk;
 import dev.multipaxos.storage.disk.DiskFile;
+import dev.multipaxos.storage.format.BoundsTracker;
 import dev.multipaxos.storage.format.ChainedCrc;
 import dev.multipaxos.storage.format.IdentityFile;
+import dev.multipaxos.storage.format.JournalBounds;
 import dev.multipaxos.storage.format.Manifest;
 import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.storage.format.SegmentHeader;
@@ -22,8 +21,10 @@ import dev.multipaxos.storage.io.RedundantFile;
 import dev.multipaxos.storage.io.StorageErrors;
 import dev.multipaxos.storage.io.Writes;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -62,6 +63,7 @@ public final class StorageDirectory {
     private final Keyring keyring;
     private final BoundsTracker bounds = new BoundsTracker();
     private boolean isSalvaged;
+    private boolean lacksLastSegment;
     private @Nullable IdentityFile identityFile;
     private volatile @Nullable Manifest manifest; // Replaced by the storage thread.
 
@@ -93,6 +95,11 @@ public final class StorageDirectory {
     /** {@return whether the directory was opened with {@link #salvage}} */
     public boolean isSalvaged() {
         return isSalvaged;
+    }
+
+    /** {@return whether a salvaged directory has lost the last segment that its manifest lists, or the end of it} */
+    public boolean lacksLastSegment() {
+        return lacksLastSegment;
     }
 
     public IdentityFile owner() {
@@ -190,7 +197,8 @@ public final class StorageDirectory {
     public void salvage(int node, Bytes bootstrapRecord) throws IOException {
         keyring.choose();
         restoreFromCopies();
-        IdentityFile found = IdentityFile.decode(identityFile(disk, IdentityFile.FORMAT).read());
+        IdentityFile found =
+                IdentityFile.decode(identityFile(disk, IdentityFile.FORMAT).read());
         checkOwner(found, node, bootstrapRecord);
         RedundantFile.Content content = manifestFile(disk).readUnlessLost();
         Manifest listed = content == null ? Manifest.first(found.storageId(), 0) : Manifest.decode(content);
@@ -215,6 +223,18 @@ public final class StorageDirectory {
                 .sorted(Comparator.comparingLong(SegmentHeader::logicalStart))
                 .map(SegmentHeader::segment)
                 .toList();
+        String last = Segment.name(listed.segments().get(listed.segments().size() - 1));
+        if (ids.isEmpty() && names.stream().allMatch(name -> SnapshotName.parse(name) == null)) {
+            throw StorageErrors.missing(disk.describe(last), "no segment or snapshot is left");
+        }
+        SegmentHeader lastHeader = header(disk, last);
+        try (DiskFile file = Segment.open(disk, last)) {
+            lacksLastSegment = content != null && (lastHeader == null || file.size() < lastHeader.bytes());
+        }
+        JournalBounds known = listed.bounds();
+        if (known != null) {
+            known.groups().forEach(bounds::add);
+        }
         Manifest salvaged = new Manifest(
                 0, found.storageId(), Integer.MAX_VALUE, listed.durable(), ids, listed.start(), listed.trims());
         new KeyCheck(disk, keyring).run(salvaged.names(), names, found.cluster());
@@ -299,7 +319,9 @@ public final class StorageDirectory {
             return;
         }
         Manifest found = listed == null ? null : Manifest.decode(listed);
-        if (found != null && (found.storageId() != owner().storageId() || found.bootCount() > manifest().bootCount())) {
+        if (found != null
+                && (found.storageId() != owner().storageId()
+                        || found.bootCount() > manifest().bootCount())) {
             throw StorageErrors.takenOver(path());
         }
         restore(listed, identity, new ClosedFile(owner(), manifest()));

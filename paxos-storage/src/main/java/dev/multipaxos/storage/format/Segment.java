@@ -1,12 +1,12 @@
 package dev.multipaxos.storage.format;
 
-import org.jspecify.annotations.Nullable;
-import java.nio.file.NoSuchFileException;
-import java.io.IOException;
-import dev.multipaxos.storage.disk.DiskFile;
 import dev.multipaxos.storage.disk.Disk;
+import dev.multipaxos.storage.disk.DiskFile;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.util.HexFormat;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** One file of the journal. */
 public final class Segment {
@@ -29,6 +29,9 @@ public final class Segment {
 
     /** Whether the file was found to be missing or incomplete. Owned by the storage thread. */
     public boolean isLost;
+
+    /** Whether the file was no longer the one being written when it was sealed. Owned by the storage thread. */
+    public boolean wasReplaced;
 
     public Segment(SegmentHeader header) {
         this(header, false);

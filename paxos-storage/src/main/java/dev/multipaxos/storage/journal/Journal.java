@@ -1,6 +1,5 @@
 package dev.multipaxos.storage.journal;
 
-import dev.multipaxos.storage.format.SegmentScan;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.storage.crypto.ContentCipher;
 import dev.multipaxos.storage.crypto.SegmentKeys;
@@ -13,11 +12,14 @@ import dev.multipaxos.storage.format.ChainedCrc;
 import dev.multipaxos.storage.format.RecordLayout;
 import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.storage.format.SegmentHeader;
+import dev.multipaxos.storage.format.SegmentScan;
 import dev.multipaxos.storage.format.SegmentSummary;
 import dev.multipaxos.storage.format.SlotIndex;
 import dev.multipaxos.storage.io.Writes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Writes the journal. A batch costs one gathering write and one fsync. The journal moves to the next segment only when
@@ -46,6 +48,8 @@ public final class Journal {
      * a new segment is started.
      */
     private static final int MEASURES_PER_SEGMENT = 16;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Journal.class);
 
     private final StorageDirectory directory;
     private final SegmentPreallocator segmentPreallocator;
@@ -226,13 +230,18 @@ public final class Journal {
                 number + 1,
                 spare.usedBefore(),
                 SegmentKeys.of(directory.keyring().beginSegment()));
+        try {
+            segment.wasReplaced = !isInPlace(); // Only the size of a sealed segment is checked later.
+        } catch (IOException e) {
+            LOG.debug("{}: could not be checked", path(), e);
+        }
         DiskFile left = file;
         file = spare.file(); // Assigned now, so that close() finds the file even if the following steps fail.
         try {
             header.write(file);
             directory.bounds().add(header);
             directory.replaceManifest(directory.manifest().with(spare.segment(), durable));
-            if (!segment.isLost) {
+            if (!segment.isLost && !segment.wasReplaced) {
                 index.summary().write(left, segment, header, chainedCrc);
             }
         } finally {
@@ -262,7 +271,7 @@ public final class Journal {
     }
 
     /** Continues in a new segment. */
-    void roll() throws IOException {
+    public void roll() throws IOException {
         sync();
         rotate(batch.bytes());
         begin(); // Store the boot count in the new segment, because all earlier segments may be trimmed.
@@ -272,7 +281,7 @@ public final class Journal {
      * {@return whether the file under the active segment's name is the one being written} An older copy of the file
      * lacks the last batch, or the batch that was the last one at the previous call.
      */
-    boolean isInPlace() throws IOException {
+    public boolean isInPlace() throws IOException {
         try (DiskFile found = segment.open(directory.disk())) {
             SegmentScan scan = new SegmentScan(directory.disk(), segment, found, chainedCrc);
             boolean isSame = found.size() >= segment.header.bytes()

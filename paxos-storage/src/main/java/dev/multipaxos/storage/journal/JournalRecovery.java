@@ -1,10 +1,5 @@
 package dev.multipaxos.storage.journal;
 
-import java.util.TreeMap;
-import java.util.Map;
-import dev.multipaxos.util.SettlingVisitor;
-import dev.multipaxos.core.SlotRanges;
-import dev.multipaxos.storage.format.JournalBounds;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage.RecordVisitor;
 import dev.multipaxos.spi.StorageException;
@@ -17,16 +12,21 @@ import dev.multipaxos.storage.disk.DiskFile;
 import dev.multipaxos.storage.format.BatchSummary;
 import dev.multipaxos.storage.format.ChainedCrc;
 import dev.multipaxos.storage.format.CorruptRange;
+import dev.multipaxos.storage.format.JournalBounds;
 import dev.multipaxos.storage.format.Manifest;
 import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.storage.format.SegmentHeader;
 import dev.multipaxos.storage.format.SegmentScan;
 import dev.multipaxos.storage.format.SlotIndex;
 import dev.multipaxos.storage.io.StorageErrors;
+import dev.multipaxos.util.SettlingVisitor;
+import dev.multipaxos.util.SettlingVisitor.Slots;
 import dev.multipaxos.util.SkippingVisitor;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -106,6 +106,10 @@ public final class JournalRecovery {
      */
     public Journal.@Nullable End run() throws IOException {
         List<Segment> segments = SegmentChain.read(directory);
+        if (segments.isEmpty()
+                || segments.get(0).header.logicalStart() > directory.manifest().start()) {
+            reportGap(disk.describe(""), 0, 0); // Only a salvaged journal can lack its first segments.
+        }
         if (segments.isEmpty()) {
             return null;
         }
@@ -120,7 +124,10 @@ public final class JournalRecovery {
         }
         for (SkippedSegment old : skipped) {
             index.add(old.segment, old.summary());
-            old.summary().groups().forEach((group, extent) -> directory.bounds().add(group, new JournalBounds.Group(0, 0, extent.slotTo(), old.end())));
+            old.summary()
+                    .groups()
+                    .forEach((group, extent) ->
+                            directory.bounds().add(group, new JournalBounds.Group(0, 0, extent.slotTo(), old.end())));
         }
         int last = segments.size() - 1;
         for (int i = skipped.size(); i < last; i++) {
@@ -144,7 +151,7 @@ public final class JournalRecovery {
                 at = replayBatch(scan, at, limit);
             }
             if (limit < end) {
-                reportGap(scan, limit, limit);
+                reportGap(scan.path(), limit, limit);
             }
             boolean isLinked = crc == following.previousCrc() && batch == following.firstBatch() - 1;
             if (!isLinked && !following.isSubstitute() && !directory.isSalvaged()) {
@@ -166,7 +173,7 @@ public final class JournalRecovery {
                 at = replayBatch(scan, at, limit);
             }
             JournalBounds bounds = directory.manifest().bounds();
-            if (bounds != null && directory.manifest().isFinal() && positionOf(at) == directory.manifest().durable()) {
+            if (bounds != null && isRecordedEnd(at)) {
                 batch = bounds.lastBatch();
                 crc = bounds.lastCrc();
             }
@@ -322,20 +329,22 @@ public final class JournalRecovery {
         if (!isBounded && !directory.isSalvaged()) {
             throw StorageErrors.stateLost(scan.path(), start);
         }
-        reportGap(scan, start, end);
+        reportGap(scan.path(), start, end);
+        noteDamaged(scan, start, end);
         return end;
     }
 
     /**
      * Reports the worst that a gap can have held: for each group that wrote after the gap began, the highest promise
      * and all slots up to the highest one. The only exception is the slots that the visitor has already settled. In a
-     * salvaged journal, the gap may have replaced any record before it.
+     * salvaged journal, the gap may have replaced any record before it, and may have held a later slot.
      */
-    private void reportGap(SegmentScan scan, long from, long end) throws IOException {
+    private void reportGap(String path, long from, long end) throws IOException {
         JournalBounds bounds = directory.manifest().bounds();
-        Map<Integer, JournalBounds.Group> groups =
-                bounds != null ? bounds.groups() : new TreeMap<>(directory.bounds().groups());
-        CorruptRange corruptRange = new CorruptRange(scan.path(), from);
+        Map<Integer, JournalBounds.Group> groups = bounds != null
+                ? bounds.groups()
+                : new TreeMap<>(directory.bounds().groups());
+        CorruptRange corruptRange = new CorruptRange(path, from);
         marks.clear();
         for (Map.Entry<Integer, JournalBounds.Group> entry : groups.entrySet()) {
             int group = entry.getKey();
@@ -343,18 +352,32 @@ public final class JournalRecovery {
             if (bounds != null && limits.end() <= positionOf(from)) {
                 continue;
             }
-            SlotRanges lost = limits.slot() == 0 ? SlotRanges.EMPTY : SlotRanges.of(1, limits.slot());
-            if (visitor instanceof SettlingVisitor settling) {
-                lost = lost.without(settling.settled(group));
-            }
-            for (int i = 0; i < Math.max(1, lost.count()); i++) {
-                long first = lost.isEmpty() ? 0 : lost.first(i);
-                long last = lost.isEmpty() ? 0 : lost.last(i);
-                corruptRange.reportTo(visitor, group, first, last, limits.round(), limits.node());
-                marks.touch(group, limits.round(), limits.node(), first, last);
+            for (Slots lost : unsettled(group, limits.slot() + (bounds == null ? 1 : 0))) {
+                if (isRecordedEnd(end)
+                        && visitor instanceof SkippingVisitor state
+                        && lost.last() > Math.max(0, state.coveredUpTo(group))) {
+                    throw StorageErrors.damaged(
+                            path, from, "the end of the journal is gone, so this node's last votes are lost", null);
+                }
+                corruptRange.reportTo(visitor, group, lost.first(), lost.last(), limits.round(), limits.node());
+                marks.touch(group, limits.round(), limits.node(), lost.first(), lost.last());
             }
         }
-        noteDamaged(scan, from, end);
+    }
+
+    /** {@return the slots up to the given one that the visitor has not settled; the range 0 to 0 if there are none} */
+    private List<Slots> unsettled(int group, long highest) {
+        Slots settled = visitor instanceof SettlingVisitor settling ? settling.settled(group) : Slots.NONE;
+        List<Slots> rest = Stream.of(
+                        new Slots(1, Math.min(highest, settled.first() - 1)), new Slots(settled.last() + 1, highest))
+                .filter(slots -> slots.first() <= slots.last())
+                .toList();
+        return rest.isEmpty() ? List.of(new Slots(0, 0)) : rest;
+    }
+
+    private boolean isRecordedEnd(long offset) {
+        return directory.manifest().isFinal()
+                && positionOf(offset) == directory.manifest().durable();
     }
 
     private void noteDamaged(SegmentScan scan, long from, long end) {
@@ -417,6 +440,10 @@ public final class JournalRecovery {
         if (directory.isSalvaged()) {
             for (long at = from; at < end; ) {
                 at = replayBatch(scan, at, end);
+            }
+            if (directory.lacksLastSegment()
+                    || positionOf(end) < directory.manifest().durable()) {
+                reportGap(scan.path(), end, end);
             }
             return null;
         }
