@@ -64,6 +64,7 @@ class DataDirectoryRemediesTest extends RemedyTestBase {
     void a_missing_file_is_put_back_or_its_member_is_replaced(Kind kind) throws IOException {
         GrownCluster cluster = grown(kind);
         cluster.start(2, 3);
+        Files.delete(cluster.machine(1).data.resolve("CLOSED")); // After a crash, there is no copy of the manifest.
         Path manifest = cluster.machine(1).data.resolve("MANIFEST");
         Path away = Files.move(manifest, cluster.path("away"));
         assertThat(cluster.failedStart(1)).contains("Put the file back", "Replace it");

@@ -112,8 +112,8 @@ final class SnapshotWriter implements SnapshotStore.Writer {
                 writeChunk();
             }
             Writes.all(file, layout.trailer(position, id.checksum()), layout.trailerPlace(position));
-            file.sync(true);
             long fileBytes = file.size();
+            file.sync(true);
             file.close();
             store.publish(this, id, fileBytes);
         } catch (IOException e) {

@@ -31,6 +31,7 @@ final class DamageScenario {
     private final boolean isScrubbed;
     private final DamagedCluster cluster;
     private List<SimulatedDisk> backup = List.of();
+    private boolean wasStoppedOrderly;
     private boolean canPutBack;
 
     DamageScenario(Case what, long seed) {
@@ -64,8 +65,9 @@ final class DamageScenario {
                     case ACTIVE_SEGMENT -> false;
                     // Later batches repeat a node's promise. An idle group of a host writes no later batch.
                     case SEALED_SEGMENT -> !what.isHost();
-                    // These files say which segments and which member to expect. They hold their content twice.
-                    case MANIFEST, IDENTITY -> what.damage() == Damage.ZERO_PAGE;
+                    // These files say which segments and which member to expect. They hold their content twice, and
+                    // an orderly stop copies them.
+                    case MANIFEST, IDENTITY -> what.damage() == Damage.ZERO_PAGE || wasStoppedOrderly;
                     default -> true;
                 };
     }
@@ -154,11 +156,14 @@ final class DamageScenario {
         cluster.members.forEach(member -> cluster.await(member.snapshot()));
     }
 
-    private void restart(List<DamagedMember> members) {
+    private void restart(List<DamagedMember> members) throws IOException {
         boolean isOrderly = random.nextBoolean();
         cluster.note((isOrderly ? "restart " : "kill and start ")
                 + members.stream().map(member -> member.address).toList());
-        members.forEach(member -> member.stop(isOrderly));
+        for (DamagedMember member : members) {
+            member.stop(isOrderly);
+            member.directory.remember();
+        }
         cluster.pass(Duration.ofMillis(100));
         members.forEach(DamagedMember::start);
     }
@@ -187,14 +192,15 @@ final class DamageScenario {
     }
 
     private void damageStopped(List<DamagedMember> victims) throws IOException {
-        boolean isOrderly = switch (what.file()) {
+        wasStoppedOrderly = switch (what.file()) {
             // After a crash, a journal that has lost its end looks like one whose last writes never happened.
             case ACTIVE_SEGMENT -> true;
+            case CLOSED -> true;
             case SPARE_SEGMENT -> false; // An orderly stop deletes the spare segments.
             default -> random.nextBoolean();
         };
-        cluster.note(isOrderly ? "an orderly stop" : "a kill");
-        victims.forEach(member -> member.stop(isOrderly));
+        cluster.note(wasStoppedOrderly ? "an orderly stop" : "a kill");
+        victims.forEach(member -> member.stop(wasStoppedOrderly));
         damage(victims);
         canPutBack = true;
         cluster.pass(Duration.ofMillis(100));

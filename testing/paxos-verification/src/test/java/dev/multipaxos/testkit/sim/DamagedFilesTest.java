@@ -64,6 +64,7 @@ class DamagedFilesTest {
         }
         // A host verifies each snapshot as soon as it has written it.
         cases.removeIf(one -> one.isHost() && one.file() == FileKind.UNVERIFIED_SNAPSHOT);
+        cases.removeIf(one -> one.isRunning() && one.file() == FileKind.CLOSED);
         cases.removeIf(one -> !selected.matcher(one.toString()).find());
         return cases;
     }

@@ -34,7 +34,9 @@ final class DataDirectory {
         MANIFEST,
         IDENTITY,
         RESERVE,
-        LOCK
+        LOCK,
+        /** The file that an orderly stop leaves. */
+        CLOSED
     }
 
     enum Damage {
@@ -145,7 +147,7 @@ final class DataDirectory {
                         .toList();
             case VERIFIED_SNAPSHOT -> endingWith(".snap");
             case UNVERIFIED_SNAPSHOT -> endingWith(".trial");
-            case MANIFEST, IDENTITY, RESERVE, LOCK -> List.of(kind.name());
+            case MANIFEST, IDENTITY, RESERVE, LOCK, CLOSED -> List.of(kind.name());
         };
     }
 
