@@ -88,16 +88,16 @@ final class DamageScenario {
 
     void run() throws IOException {
         createHistory();
-        List<DamagedMember> shuffled = List.copyOf(cluster.members);
+        List<DamagedMember> all = List.copyOf(cluster.members);
         int first = random.nextInt(3);
-        DamagedMember victim = shuffled.get(first);
-        List<DamagedMember> victims = what.isOnAll() ? shuffled : List.of(victim);
+        DamagedMember victim = all.get(first);
+        List<DamagedMember> victims = what.isOnAll() ? all : List.of(victim);
         if (what.isRunning()) {
             damageRunning(victims);
         } else if (what.isOnAll() || random.nextBoolean()) {
             damageStopped(victims);
         } else {
-            damageLastWitness(victim, shuffled.get((first + 1) % 3), shuffled.get((first + 2) % 3));
+            damageLastWitness(victim, all.get((first + 1) % 3), all.get((first + 2) % 3));
         }
         expectHealing("the damage");
         canPutBack = false;
