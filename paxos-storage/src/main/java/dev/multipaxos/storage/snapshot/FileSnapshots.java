@@ -105,7 +105,8 @@ public final class FileSnapshots implements SnapshotStore {
         for (String file : disk.list()) {
             SnapshotName name = SnapshotName.parse(file);
             if (name != null) {
-                copies.computeIfAbsent(name.unfinishedFile(), same -> new ArrayList<>()).add(name);
+                copies.computeIfAbsent(name.unfinishedFile(), same -> new ArrayList<>())
+                        .add(name);
             } else if (SnapshotName.isUnfinished(file)) {
                 delete(file);
             }
@@ -463,7 +464,10 @@ public final class FileSnapshots implements SnapshotStore {
         try (DiskFile file = disk.open(name, false)) {
             long bytes = file.size();
             if (bytes != stored.fileBytes) {
-                failed(stored, StorageErrors.damagedSnapshot(path(name), bytes, "its size has changed", null), NO_CHUNK);
+                failed(
+                        stored,
+                        StorageErrors.damagedSnapshot(path(name), bytes, "its size has changed", null),
+                        NO_CHUNK);
             }
         } catch (NoSuchFileException e) {
             failed(stored, notOpened(path(name), e), NO_CHUNK);

@@ -42,7 +42,8 @@ final class SnapshotCopies {
                         disk.delete(copy.file());
                     }
                 }
-                LOG.info("{}: existed under {} names; an intact copy is kept", disk.describe(kept.file()), names.size());
+                LOG.info(
+                        "{}: existed under {} names; an intact copy is kept", disk.describe(kept.file()), names.size());
                 return List.of(kept);
             }
         }

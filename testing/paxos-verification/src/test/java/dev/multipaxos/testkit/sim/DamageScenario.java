@@ -208,7 +208,8 @@ final class DamageScenario {
     }
 
     /** Damages the only running member that has voted for the last commands. */
-    private void damageLastWitness(DamagedMember victim, DamagedMember absent, DamagedMember lagging) throws IOException {
+    private void damageLastWitness(DamagedMember victim, DamagedMember absent, DamagedMember lagging)
+            throws IOException {
         cluster.note(lagging.address + " misses commands, and then " + absent.address + " is down");
         lagging.stop(true);
         for (int left = 3; left > 0 || victim.directory.filesOf(what.file()).isEmpty(); left--) {
@@ -228,7 +229,9 @@ final class DamageScenario {
             cluster.check(attempt < 3, "the advice does not help after " + after);
             List<DamagedMember> failed = cluster.failed();
             if (failed.size() == 1 && (stateSurvives() || othersServe())) {
-                cluster.check(advises(failed.get(0), "replace", "call retire("), "a member stops without the advice to replace it");
+                cluster.check(
+                        advises(failed.get(0), "replace", "call retire("),
+                        "a member stops without the advice to replace it");
                 cluster.replace(failed.get(0));
             } else {
                 recover();

@@ -47,9 +47,8 @@ final class DamagedCluster {
 
     private void newMachines() {
         generation++;
-        addresses = IntStream.range(0, 3)
-                .mapToObj(i -> "m" + generation + i + ":1")
-                .toList();
+        addresses =
+                IntStream.range(0, 3).mapToObj(i -> "m" + generation + i + ":1").toList();
         members.clear();
         addresses.forEach(address -> members.add(new DamagedMember(address, addresses, setup)));
     }
@@ -175,7 +174,9 @@ final class DamagedCluster {
             boolean loses = acknowledged.values().removeIf(its -> its > slot);
             check(mayLose || !loses, "the recovery ends at slot " + slot + ", although the disks have more");
             check(
-                    !loses || restoration.groups().stream().noneMatch(its -> its.state() == RestoredGroup.State.COMPLETE),
+                    !loses
+                            || restoration.groups().stream()
+                                    .noneMatch(its -> its.state() == RestoredGroup.State.COMPLETE),
                     "silent loss: the recovery reports a group as complete");
             acknowledged.replaceAll((number, its) -> Math.min(its, slot));
             newMachines();

@@ -43,7 +43,8 @@ final class DamagedMember {
     };
 
     /** What the members of a cluster have in common. */
-    record Setup(boolean isHost, boolean isEncrypted, int paddingBytes, AddressNetwork network, SplittableRandom random) {
+    record Setup(
+            boolean isHost, boolean isEncrypted, int paddingBytes, AddressNetwork network, SplittableRandom random) {
         GroupType<NumberList, String, Long> type() {
             return GroupType.of("numbers", name -> new NumberList(paddingBytes), Codec.utf8(), Codec.int64());
         }
