@@ -31,6 +31,7 @@ final class DamageScenario {
     private final boolean isScrubbed;
     private final DamagedCluster cluster;
     private List<SimulatedDisk> backup = List.of();
+    private boolean wasStoppedOrderly;
     private boolean canPutBack;
 
     DamageScenario(Case what, long seed) {
@@ -64,8 +65,9 @@ final class DamageScenario {
                     case ACTIVE_SEGMENT -> false;
                     // Later batches repeat a node's promise. An idle group of a host writes no later batch.
                     case SEALED_SEGMENT -> !what.isHost();
-                    // These files say which segments and which member to expect. They hold their content twice.
-                    case MANIFEST, IDENTITY -> what.damage() == Damage.ZERO_PAGE;
+                    // These files say which segments and which member to expect. They hold their content twice, and
+                    // an orderly stop copies them.
+                    case MANIFEST, IDENTITY -> what.damage() == Damage.ZERO_PAGE || wasStoppedOrderly;
                     default -> true;
                 };
     }
@@ -86,16 +88,16 @@ final class DamageScenario {
 
     void run() throws IOException {
         createHistory();
-        List<DamagedMember> shuffled = List.copyOf(cluster.members);
+        List<DamagedMember> all = List.copyOf(cluster.members);
         int first = random.nextInt(3);
-        DamagedMember victim = shuffled.get(first);
-        List<DamagedMember> victims = what.isOnAll() ? shuffled : List.of(victim);
+        DamagedMember victim = all.get(first);
+        List<DamagedMember> victims = what.isOnAll() ? all : List.of(victim);
         if (what.isRunning()) {
             damageRunning(victims);
         } else if (what.isOnAll() || random.nextBoolean()) {
             damageStopped(victims);
         } else {
-            damageLastWitness(victim, shuffled.get((first + 1) % 3), shuffled.get((first + 2) % 3));
+            damageLastWitness(victim, all.get((first + 1) % 3), all.get((first + 2) % 3));
         }
         expectHealing("the damage");
         canPutBack = false;
@@ -154,11 +156,14 @@ final class DamageScenario {
         cluster.members.forEach(member -> cluster.await(member.snapshot()));
     }
 
-    private void restart(List<DamagedMember> members) {
+    private void restart(List<DamagedMember> members) throws IOException {
         boolean isOrderly = random.nextBoolean();
         cluster.note((isOrderly ? "restart " : "kill and start ")
                 + members.stream().map(member -> member.address).toList());
-        members.forEach(member -> member.stop(isOrderly));
+        for (DamagedMember member : members) {
+            member.stop(isOrderly);
+            member.directory.remember();
+        }
         cluster.pass(Duration.ofMillis(100));
         members.forEach(DamagedMember::start);
     }
@@ -187,14 +192,15 @@ final class DamageScenario {
     }
 
     private void damageStopped(List<DamagedMember> victims) throws IOException {
-        boolean isOrderly = switch (what.file()) {
+        wasStoppedOrderly = switch (what.file()) {
             // After a crash, a journal that has lost its end looks like one whose last writes never happened.
             case ACTIVE_SEGMENT -> true;
+            case CLOSED -> true;
             case SPARE_SEGMENT -> false; // An orderly stop deletes the spare segments.
             default -> random.nextBoolean();
         };
-        cluster.note(isOrderly ? "an orderly stop" : "a kill");
-        victims.forEach(member -> member.stop(isOrderly));
+        cluster.note(wasStoppedOrderly ? "an orderly stop" : "a kill");
+        victims.forEach(member -> member.stop(wasStoppedOrderly));
         damage(victims);
         canPutBack = true;
         cluster.pass(Duration.ofMillis(100));
@@ -202,7 +208,8 @@ final class DamageScenario {
     }
 
     /** Damages the only running member that has voted for the last commands. */
-    private void damageLastWitness(DamagedMember victim, DamagedMember absent, DamagedMember lagging) throws IOException {
+    private void damageLastWitness(DamagedMember victim, DamagedMember absent, DamagedMember lagging)
+            throws IOException {
         cluster.note(lagging.address + " misses commands, and then " + absent.address + " is down");
         lagging.stop(true);
         for (int left = 3; left > 0 || victim.directory.filesOf(what.file()).isEmpty(); left--) {
@@ -222,7 +229,9 @@ final class DamageScenario {
             cluster.check(attempt < 3, "the advice does not help after " + after);
             List<DamagedMember> failed = cluster.failed();
             if (failed.size() == 1 && (stateSurvives() || othersServe())) {
-                cluster.check(advises(failed.get(0), "replace", "call retire("), "a member stops without the advice to replace it");
+                cluster.check(
+                        advises(failed.get(0), "replace", "call retire("),
+                        "a member stops without the advice to replace it");
                 cluster.replace(failed.get(0));
             } else {
                 recover();

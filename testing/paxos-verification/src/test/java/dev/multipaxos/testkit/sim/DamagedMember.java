@@ -43,7 +43,8 @@ final class DamagedMember {
     };
 
     /** What the members of a cluster have in common. */
-    record Setup(boolean isHost, boolean isEncrypted, int paddingBytes, AddressNetwork network, SplittableRandom random) {
+    record Setup(
+            boolean isHost, boolean isEncrypted, int paddingBytes, AddressNetwork network, SplittableRandom random) {
         GroupType<NumberList, String, Long> type() {
             return GroupType.of("numbers", name -> new NumberList(paddingBytes), Codec.utf8(), Codec.int64());
         }
@@ -98,11 +99,29 @@ final class DamagedMember {
         DiscoveredProcess<String, Long> running = process;
         process = null;
         if (running != null && isOrderly && running.hasId()) {
+            recordEndOfHost();
             running.stop();
         } else if (running != null) {
             running.kill();
         }
         directory.disk.release();
+    }
+
+    /**
+     * Does what the storage thread of a host does last, because a simulated host has no such thread. The call is
+     * reflective, so that the test also runs on a release that lacks the method.
+     */
+    private void recordEndOfHost() {
+        for (Method method : FileStorage.class.getMethods()) {
+            if (setup.isHost() && method.getName().equals("recordEnd")) {
+                try {
+                    requireNonNull(storage).sync();
+                    method.invoke(storage);
+                } catch (IOException | ReflectiveOperationException e) {
+                    throw new AssertionError("the orderly stop fails", e);
+                }
+            }
+        }
     }
 
     /** Does the work that is due. */
