@@ -18,8 +18,8 @@ import org.slf4j.Logger;
  * without a trace. Unlike a difference in results, such a difference is never harmless, so neither the members' builds
  * nor earlier agreement matter.
  *
- * <p>The members exchange their {@link HistoryDigest}s at the end of each interval. An idle cluster ends no interval, so
- * a member that has connected to a peer also requests the digests for its last executed slot, until it has been
+ * <p>The members exchange their {@link HistoryDigest}s at the end of each interval. An idle cluster ends no interval,
+ * so a member that has connected to a peer also requests the digests for its last executed slot, until it has been
  * compared. Owned by the event loop.
  */
 final class HistoryCheck {

@@ -12,9 +12,12 @@ import dev.multipaxos.wire.stored.SnapshotCodec;
 import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.function.BooleanSupplier;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -56,21 +59,38 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
 
     /**
      * Works like {@link #restore}, for a node that can also get the state from a log. If the state machine leaves bytes
-     * unread, the snapshot is discarded and the restore fails, because the state may be incomplete.
+     * unread and cannot reproduce them, the snapshot is discarded and the restore fails, because the state may be
+     * incomplete.
      */
     Restored restoreWhole(SnapshotStore.Id id) throws StorageException {
         Restored restored = tryOut(id, () -> true);
-        if (restored.unreadBytes() > 0) {
+        if (restored.unreadBytes() > 0 && !isReproduced(id, restored.header())) {
             dismiss(id, false);
-            throw new IllegalStateException(
-                    "`restore` has not read the last " + restored.unreadBytes() + " of the "
-                            + id.bytes() + " bytes of another member's snapshot of slot " + id.slot()
-                            + ", so the state may be incomplete. Start the node again with a new state machine: it then"
-                            + " catches up from the log instead. To prevent this, make `restore` read to the end of the"
-                            + " stream");
+            throw new IllegalStateException("`restore` has not read the last " + restored.unreadBytes() + " of the "
+                    + id.bytes() + " bytes of another member's snapshot of slot " + id.slot()
+                    + ", so the state may be incomplete. Start the node again with a new state machine: it then"
+                    + " catches up from the log instead. To prevent this, make `restore` read to the end of the"
+                    + " stream");
         }
         settle(id);
-        return restored;
+        return new Restored(restored.header(), 0);
+    }
+
+    /** {@return whether a snapshot of the restored state equals the original, which proves that nothing is missing} */
+    private boolean isReproduced(SnapshotStore.Id id, SnapshotPart.Header header) {
+        CheckedOutputStream out = new CheckedOutputStream(OutputStream.nullOutputStream(), new CRC32C());
+        try {
+            CapturedState state = execution.capture(id.slot());
+            try {
+                state.writeTo(out, bootstrapConfig, header.writtenMillis());
+            } finally {
+                state.release();
+            }
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("the state that was restored from the snapshot of slot {} cannot be written", id.slot(), e);
+            return false;
+        }
+        return (int) out.getChecksum().getValue() == id.checksum();
     }
 
     /**

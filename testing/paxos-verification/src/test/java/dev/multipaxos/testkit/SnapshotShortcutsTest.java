@@ -36,6 +36,7 @@ class SnapshotShortcutsTest {
 
     private enum Program {
         RIGHT,
+        IGNORES_TRAILER,
         LARGE_STATE,
         THROWS,
         READS_NOTHING
@@ -60,7 +61,7 @@ class SnapshotShortcutsTest {
             long captured = count;
             return out -> {
                 new DataOutputStream(out).writeLong(captured);
-                out.write(new byte[program == Program.LARGE_STATE ? 1 << 20 : 0]);
+                out.write(new byte[program == Program.LARGE_STATE ? 1 << 20 : 4]);
             };
         }
 
@@ -71,7 +72,7 @@ class SnapshotShortcutsTest {
                 throw new IOException("a mistake");
             } else if (program != Program.READS_NOTHING) {
                 count = new DataInputStream(in).readLong();
-                in.readAllBytes();
+                in.readNBytes(program == Program.IGNORES_TRAILER ? 0 : Integer.MAX_VALUE);
             }
         }
     }
@@ -123,13 +124,15 @@ class SnapshotShortcutsTest {
                 .isEqualTo(COMMANDS);
     }
 
-    @Test
-    void a_new_member_gets_the_snapshot_and_the_retained_log_and_the_provider_keeps_its_fallback() throws Exception {
-        PaxosNode<String, Long> provider = bootstrap(Program.RIGHT);
+    @ParameterizedTest
+    @EnumSource(names = {"RIGHT", "IGNORES_TRAILER"})
+    void a_new_member_gets_the_snapshot_and_the_retained_log_and_the_provider_keeps_its_fallback(Program program)
+            throws Exception {
+        PaxosNode<String, Long> provider = bootstrap(program);
         var cursor = provider.changeFeed().openCursor("index").join();
         write(provider);
 
-        Count fresh = new Count(Program.RIGHT);
+        Count fresh = new Count(program);
         PaxosNode<String, Long> member = start(3, fresh, new MemoryStorage());
         provider.members().add(3).future().join();
 
