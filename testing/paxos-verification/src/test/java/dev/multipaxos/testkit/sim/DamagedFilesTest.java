@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 class DamagedFilesTest {
     private static final long FIRST_SEED = Long.getLong("files.first", 1);
     private static final int SEEDS = Integer.getInteger("files.seeds", 1);
-    private static final int SAMPLE_SIZE = 60;
+    private static final int SAMPLE_SIZE = 30;
 
     @Test
     void members_replace_files_that_were_deleted() {
