@@ -18,6 +18,8 @@ import dev.multipaxos.storage.format.SlotIndex;
 import dev.multipaxos.storage.io.Writes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Writes the journal. A batch costs one gathering write and one fsync. The journal moves to the next segment only when
@@ -46,6 +48,8 @@ public final class Journal {
      * a new segment is started.
      */
     private static final int MEASURES_PER_SEGMENT = 16;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Journal.class);
 
     private final StorageDirectory directory;
     private final SegmentPreallocator segmentPreallocator;
@@ -226,13 +230,18 @@ public final class Journal {
                 number + 1,
                 spare.usedBefore(),
                 SegmentKeys.of(directory.keyring().beginSegment()));
+        try {
+            segment.wasReplaced = !isInPlace(); // Only the size of a sealed segment is checked later.
+        } catch (IOException e) {
+            LOG.debug("{}: could not be checked", path(), e);
+        }
         DiskFile left = file;
         file = spare.file(); // Assigned now, so that close() finds the file even if the following steps fail.
         try {
             header.write(file);
             directory.bounds().add(header);
             directory.replaceManifest(directory.manifest().with(spare.segment(), durable));
-            if (!segment.isLost) {
+            if (!segment.isLost && !segment.wasReplaced) {
                 index.summary().write(left, segment, header, chainedCrc);
             }
         } finally {
