@@ -25,6 +25,7 @@ import dev.multipaxos.runtime.host.workers.WorkerPool;
 import dev.multipaxos.runtime.host.workers.WorkerPools;
 import dev.multipaxos.runtime.journal.JournalWrites;
 import dev.multipaxos.runtime.journal.SharedWrites;
+import dev.multipaxos.runtime.journal.StorageShutdown;
 import dev.multipaxos.runtime.loop.BatchQueue;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.Mailbox;
@@ -328,7 +329,7 @@ public final class HostRuntime {
         if (!released) {
             released = true;
             parts.workerPools().drain();
-            parts.settings().storage().close();
+            StorageShutdown.close(parts.settings().storage(), loop.stopReason());
             LOG.info("host {} is closed", parts.self());
         }
     }

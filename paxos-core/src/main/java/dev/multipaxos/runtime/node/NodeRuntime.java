@@ -17,6 +17,7 @@ import dev.multipaxos.runtime.group.KeyRotationRequests;
 import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.journal.FileChecks;
 import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.journal.StorageShutdown;
 import dev.multipaxos.runtime.leadership.LeadershipTransfers;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.NodeThread;
@@ -321,28 +322,8 @@ public final class NodeRuntime<C, R> {
         if (!released) {
             released = true;
             environment.storeLifecycle().close();
-            closeStorage();
+            StorageShutdown.close(settings.storage(), group.stopReason());
             LOG.info("node {} is closed", settings.node());
-        }
-    }
-
-    private void closeStorage() {
-        StopReason why = group.stopReason();
-        boolean isInterrupted = Thread.interrupted(); // An interrupt would close the files.
-        try {
-            if (why != null && why.cause() == null) {
-                settings.storage().recordEnd();
-            }
-        } catch (StorageException e) {
-            LOG.warn(
-                    "node {} could not record the end of its journal, so it will start as after a crash",
-                    settings.node(),
-                    e);
-        } finally {
-            settings.storage().close();
-            if (isInterrupted) {
-                Thread.currentThread().interrupt();
-            }
         }
     }
 
@@ -357,7 +338,7 @@ public final class NodeRuntime<C, R> {
         assembly.transfers().ended();
         assembly.snapshotJob().ended();
         environment.storeLifecycle().close();
-        closeStorage();
+        StorageShutdown.close(settings.storage(), group.stopReason());
     }
 
     /**

@@ -71,7 +71,6 @@ public final class StorageJob implements Job {
             idle();
         } else {
             journal.sync();
-            journal.storage().recordEnd();
         }
         return more;
     }

@@ -99,29 +99,11 @@ final class DamagedMember {
         DiscoveredProcess<String, Long> running = process;
         process = null;
         if (running != null && isOrderly && running.hasId()) {
-            recordEndOfHost();
             running.stop();
         } else if (running != null) {
             running.kill();
         }
         directory.disk.release();
-    }
-
-    /**
-     * Does what the storage thread of a host does last, because a simulated host has no such thread. The call is
-     * reflective, so that the test also runs on a release that lacks the method.
-     */
-    private void recordEndOfHost() {
-        for (Method method : FileStorage.class.getMethods()) {
-            if (setup.isHost() && method.getName().equals("recordEnd")) {
-                try {
-                    requireNonNull(storage).sync();
-                    method.invoke(storage);
-                } catch (IOException | ReflectiveOperationException e) {
-                    throw new AssertionError("the orderly stop fails", e);
-                }
-            }
-        }
     }
 
     /** Does the work that is due. */

@@ -36,7 +36,7 @@ class HostSlotPathTest {
     /** The group that a test observes. It has no load of its own. */
     private static final String PROBE = "g0";
 
-    private final SteppedHosts world = new SteppedHosts(1);
+    private final SteppedHosts world = new SteppedHosts(2);
     private List<String> busy = List.of();
     private boolean isSlow = true;
     private boolean hasSlowDisks;

@@ -1,0 +1,31 @@
+package dev.multipaxos.runtime.journal;
+
+import dev.multipaxos.runtime.loop.InterruptFlag;
+import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.loop.StopReason;
+import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.StorageException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/** Closes the storage of a node or host whose storage thread has ended. */
+public final class StorageShutdown {
+    private static final Logger LOG = NodeLog.of(StorageShutdown.class);
+
+    private StorageShutdown() {}
+
+    /** Records the end of the journal unless a failure has stopped the member, and closes the storage. */
+    public static void close(DurableStorage storage, @Nullable StopReason why) {
+        boolean wasInterrupted = InterruptFlag.clear(); // An interrupt would close the files.
+        try {
+            if (why != null && why.cause() == null) {
+                storage.recordEnd();
+            }
+        } catch (StorageException e) {
+            LOG.warn("could not record the end of the journal, so the next start proceeds as after a crash", e);
+        } finally {
+            storage.close();
+            InterruptFlag.restore(wasInterrupted);
+        }
+    }
+}
