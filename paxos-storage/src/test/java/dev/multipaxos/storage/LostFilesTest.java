@@ -120,7 +120,7 @@ class LostFilesTest implements DamageListener {
     @ParameterizedTest
     @EnumSource
     void any_segment_of_a_closed_storage_may_be_lost(Loss loss) throws Exception {
-        keys = loss.ordinal() % 2 == 0 ? new Keys("one") : null;
+        keys = loss == Loss.DELETED || loss == Loss.TRUNCATED || loss == Loss.HEADERS_ZEROED ? new Keys("one") : null;
         writeAndStop();
         assertThat(segments()).hasSizeGreaterThan(2);
         for (String name : segments()) {

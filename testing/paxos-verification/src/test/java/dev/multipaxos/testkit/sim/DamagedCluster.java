@@ -124,7 +124,7 @@ final class DamagedCluster {
     /** {@return whether all members become ready, serve a command, and have all acknowledged commands} */
     boolean heals() {
         return becomes(this::isWhole)
-                && members.stream().allMatch(member -> write(member) || write(member))
+                && members.stream().allMatch(member -> IntStream.range(0, 2).anyMatch(attempt -> write(member)))
                 && becomes(() -> members.stream().allMatch(this::hasAll));
     }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.testkit.sim.SteppedCluster.Sum;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -38,8 +39,9 @@ class DifferentHistoriesTest {
         SimulatedDisk earlier = cluster.member(2).disk.copy();
         write(1, lost);
         if (takesSnapshot) {
-            cluster.member(1).node.snapshot();
+            CompletableFuture<Long> snapshot = cluster.member(1).node.snapshot();
             cluster.pass(Duration.ofSeconds(1));
+            assertThat(snapshot).isCompleted();
         }
         cluster.kill(1);
         cluster.kill(2);

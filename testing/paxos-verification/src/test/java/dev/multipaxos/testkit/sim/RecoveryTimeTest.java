@@ -13,7 +13,7 @@ class RecoveryTimeTest {
     void a_member_that_restarts_often_takes_its_snapshot_at_the_same_size_of_the_journal() throws Exception {
         SteppedCluster cluster = new SteppedCluster();
         for (int commands = 1; cluster.member(3).node.status().storage().durablePosition() < 80 << 10; commands++) {
-            cluster.propose(1, 1, Duration.ofMinutes(1));
+            cluster.propose(1, 1, Duration.ofMinutes(1)).join();
             if (commands % 10 == 0) {
                 cluster.restart(3, new SteppedCluster.Sum(), 0);
             }
