@@ -38,7 +38,8 @@ public final class DivergenceDetector {
 
     private static final String CAUSES =
             "Either a machine has faulty memory, or the state machine is not deterministic and depends on a"
-                    + " clock, random numbers or its environment (docs/guide/differing-copies.md)";
+                    + " clock, random numbers or its environment, or its snapshots lose a part of the state"
+                    + " (docs/guide/differing-copies.md)";
 
     /** The operations that the node provides. */
     public interface Context {

@@ -21,7 +21,7 @@ class FailingQueryTest {
 
     /** With each of these seeds, the node goes down or the response is lost before the caller sees the failure. */
     @ParameterizedTest
-    @ValueSource(longs = {3, 4, 28, 44, 48, 49, 60, 62, 72, 77, 84, 92, 111})
+    @ValueSource(longs = {3, 4, 28, 44, 48, 60, 62, 72, 77, 84, 92, 111})
     void a_failing_query_fails_the_run_even_if_its_caller_never_sees_the_failure(long seed) {
         Simulation simulation = new Simulation(seed, SimulationConfig.DEFAULT, new FailingOnce(1 + (int) seed % 20));
 

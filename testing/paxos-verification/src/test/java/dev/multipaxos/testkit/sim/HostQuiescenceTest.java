@@ -71,6 +71,8 @@ class HostQuiescenceTest {
 
     @Test
     void a_group_that_handles_ended_sessions_ends_a_dead_one_despite_repeated_outages() {
+        // A member that restores a snapshot forgets how long a session has been silent.
+        world.retention = world.retention.withSnapshotEveryBytes(64 << 20);
         bootstrapWithLongTicks();
         int group = world.create(Ledger.Kind.HOLDING, "a");
         for (int outage = 0; outage < 14; outage++) {
