@@ -193,6 +193,10 @@ final class NewMember {
                 + (alpha == null ? "" : ", Limits.alpha " + alpha) + ". " + command);
     }
 
+    boolean allowsIncomplete() {
+        return allowIncomplete;
+    }
+
     /** {@return whether the command-line options allow the restore despite any missing or inconsistent data} */
     boolean accepts(Restoration restoration) {
         return (allowIncomplete || restoration.shortfall().isEmpty())

@@ -7,6 +7,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -69,65 +72,95 @@ final class RecoverCommand implements Callable<Integer> {
     RecoverCommand() {}
 
     @Override
-    public Integer call() throws IOException {
+    public Integer call() {
+        try {
+            return recover();
+        } catch (IOException e) {
+            throw new CommandFailed(CommandFailed.FAILED, text(e));
+        }
+    }
+
+    private int recover() throws IOException {
         List<SurvivingReplica> survivors = new ArrayList<>();
         for (String directory : directories) {
             survivors.add(
                     SurvivingReplica.in(Setting.ofOption("DIRECTORY", directory).path(), member.keys()));
         }
-        SurvivingReplica best = survivors.get(0);
-        for (SurvivingReplica survivingReplica : survivors) {
-            if (survivingReplica.isOfOtherClusterThan(best)) {
-                throw new CommandFailed(
-                        CommandFailed.USAGE,
-                        survivingReplica.directory() + " and " + best.directory() + " belong to different clusters");
+        for (SurvivingReplica one : survivors) {
+            for (SurvivingReplica other : survivors) {
+                if (one.isOfOtherClusterThan(other)) {
+                    throw new CommandFailed(
+                            CommandFailed.USAGE,
+                            other.directory() + " and " + one.directory() + " belong to different clusters");
+                }
             }
-            best = survivingReplica.isBetterThan(best) ? survivingReplica : best;
         }
-        if (best.isHost()) {
+        if (survivors.get(0).isHost()) {
             return recoverHosts(survivors);
         }
         try (RecoverableStores found = stores(survivors)) {
-            recoverNodes(survivors, best, found);
+            return recoverNodes(survivors, found);
+        }
+    }
+
+    /** Uses a node that has as much data as the best one, and whose store, if it needs one, is usable. */
+    private int recoverNodes(List<SurvivingReplica> survivors, RecoverableStores found) throws IOException {
+        Map<SurvivingReplica, String> problems = new LinkedHashMap<>();
+        Map<SurvivingReplica, String> shortfalls = new HashMap<>();
+        for (SurvivingReplica survivor : survivors) {
+            if (survivor.needsStore() || survivor.damaged() > 0) { // The scan cannot tell what such a directory yields.
+                try (Restoration restoration = Restoration.ofSurvivor(storage(survivor), found)) {
+                    survivor.opened(restoration);
+                    shortfalls.put(survivor, restoration.shortfall());
+                } catch (IOException e) {
+                    problems.put(survivor, survivor.directory() + ": " + found.withOriginalPaths(text(e)));
+                }
+            }
+        }
+        SurvivingReplica source = survivors.stream()
+                .filter(survivor -> !problems.containsKey(survivor))
+                .sorted(Comparator.comparingInt(SurvivingReplica::damaged))
+                .reduce((best, other) -> other.isBetterThan(best) ? other : best)
+                .orElseThrow(() ->
+                        new CommandFailed(CommandFailed.FAILED, String.join(System.lineSeparator(), problems.values())));
+        problems.values().forEach(problem -> output.progress("WARNING: " + problem));
+        survivors.stream()
+                .filter(survivor -> !survivor.refusal().isEmpty())
+                .forEach(survivor -> output.progress("WARNING: " + survivor.directory()
+                        + " was rejected while its cluster was running: " + survivor.refusal()));
+        String shortfall = survivors.stream()
+                .filter(other -> other.chosenUpTo() > source.restorableUpTo()
+                        || (problems.containsKey(other) && other.isBetterThan(source)))
+                .map(other -> other.directory() + " had slots up to " + other.end() + ", but the best source ends at slot "
+                        + source.restorableUpTo())
+                .findFirst()
+                .orElse(shortfalls.getOrDefault(source, ""));
+        boolean isAccepted = shortfall.isEmpty() || member.allowsIncomplete();
+        if (!member.isWanted()) {
+            found.report(storeOptions(), output);
+            printSurvivors(survivors, source, shortfall);
+            return isAccepted ? 0 : CommandFailed.FAILED;
+        } else if (!isAccepted) {
+            throw new CommandFailed(
+                    CommandFailed.FAILED,
+                    "nothing was restored: " + shortfall + ". Use another copy if there is one, or accept the state up"
+                            + " to slot " + source.restorableUpTo() + " (--allow-incomplete)");
+        }
+        try (Restoration restoration = Restoration.ofSurvivor(storage(source), found)) {
+            found.report(storeOptions(), output);
+            output.progress("recovering from the data of node " + source.node() + " in " + source.directory());
+            member.configure(restoration, group);
+            make(survivors, restoration);
+        } catch (IOException e) {
+            throw new CommandFailed(CommandFailed.FAILED, found.withOriginalPaths(text(e)));
         }
         return 0;
     }
 
-    /** Uses the first node that has as much data as the best one, and whose store, if it needs one, is usable. */
-    private void recoverNodes(List<SurvivingReplica> survivors, SurvivingReplica best, RecoverableStores found)
-            throws IOException {
-        List<String> problems = new ArrayList<>();
-        for (SurvivingReplica source : survivors) {
-            if (best.isBetterThan(source)) {
-                continue;
-            }
-            Restoration opened;
-            try {
-                // The scan cannot tell whether a store or a damaged directory is usable.
-                opened = member.isWanted() || source.needsStore() || source.damaged() > 0
-                        ? Restoration.ofSurvivor(storage(source), found)
-                        : null;
-            } catch (IOException e) {
-                problems.add(source.directory() + ": " + found.withOriginalPaths(CommandFailed.text(e)));
-                continue;
-            }
-            try (Restoration restoration = opened) {
-                problems.forEach(problem -> output.progress("WARNING: " + problem));
-                found.report(storeOptions(), output);
-                if (restoration != null && member.isWanted()) {
-                    output.progress("recovering from the data of node " + source.node() + " in " + source.directory());
-                    member.configure(restoration, group);
-                    make(survivors, restoration);
-                } else {
-                    printSurvivors(survivors, source);
-                }
-            }
-            return;
-        }
-        if (problems.size() < survivors.size()) {
-            problems.add("The other directories have less data. To recover from them, omit the ones above");
-        }
-        throw new CommandFailed(CommandFailed.FAILED, String.join(System.lineSeparator(), problems));
+    /** {@return the message of a failure, without the storage's advice to run this command} */
+    private static String text(IOException failure) {
+        return CommandFailed.text(failure)
+                .replace("rebuild the cluster with paxos recover", "recover from the other members' directories");
     }
 
     private FileStorage storage(SurvivingReplica survivor) throws IOException {
@@ -143,7 +176,7 @@ final class RecoverCommand implements Callable<Integer> {
             throws IOException {
         return 2 * survivors.size() > restoration.oldMembership().members().size()
                 ? Optional.of("These " + (restoration.isOfHosts() ? "hosts" : "nodes")
-                        + " are a majority of the old cluster. First try to start them, which loses nothing")
+                        + " are a majority of the old cluster. First try to start them")
                 : Optional.empty();
     }
 
@@ -228,7 +261,7 @@ final class RecoverCommand implements Callable<Integer> {
         output.line("To recover, add --to DIRECTORY --node N --members 1=HOST:PORT,… for each host of a new cluster");
     }
 
-    private void printSurvivors(List<SurvivingReplica> survivors, SurvivingReplica best) throws IOException {
+    private void printSurvivors(List<SurvivingReplica> survivors, SurvivingReplica best, String shortfall) throws IOException {
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
@@ -246,6 +279,7 @@ final class RecoverCommand implements Callable<Integer> {
                 }
                 json.writeEndArray();
                 json.writeNumberField("best", best.node());
+                json.writeStringField("shortfall", shortfall);
                 json.writeEndObject();
             });
             return;
@@ -260,9 +294,11 @@ final class RecoverCommand implements Callable<Integer> {
         }
         output.line("The best source is node " + best.node() + ". Commands acknowledged after " + best.time()
                 + " may be lost if they were stored only on members that are not listed here");
+        if (!shortfall.isEmpty()) {
+            output.line("INCOMPLETE: " + shortfall + ". Recovering the rest needs --allow-incomplete");
+        }
         if (survivors.size() > 1) {
-            output.line(
-                    "If these nodes are a majority of the old cluster, first try to start them, which loses nothing");
+            output.line("If these nodes are a majority of the old cluster, first try to start them");
         }
         output.line("To recover from it, add --to DIRECTORY --node N --members 1=HOST:PORT,… for each member of"
                 + " a new cluster");

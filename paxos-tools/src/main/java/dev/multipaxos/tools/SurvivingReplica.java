@@ -5,14 +5,18 @@ import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.core.Value;
+import dev.multipaxos.operator.Restoration;
 import dev.multipaxos.runtime.journal.LogExtent;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.storage.StorageKeys;
 import dev.multipaxos.storage.directory.DiskReserve;
+import dev.multipaxos.storage.directory.StorageDirectory;
 import dev.multipaxos.storage.disk.FileSystemDisk;
+import dev.multipaxos.storage.format.IdentityFile;
 import dev.multipaxos.storage.inspect.DirectoryVisitor;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.Requirement;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.stored.PeerStorageRecord;
 import dev.multipaxos.wire.stored.RecordCodec;
@@ -22,6 +26,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Scans the data directory of a member that has survived the loss of its cluster. The directory is not modified. */
@@ -40,6 +45,8 @@ final class SurvivingReplica implements DirectoryVisitor {
     private long storageId;
     private long snapshotSlot;
     private long trimmedUpTo;
+    private long restoredSlot; // The result of opening the directory with its store; 0 if that was not done.
+    private String refusal = "";
     private SlotRanges readable = SlotRanges.EMPTY;
     // The storage id that this member has recorded for each peer.
     private final Map<Integer, Long> peers = new HashMap<>();
@@ -64,7 +71,21 @@ final class SurvivingReplica implements DirectoryVisitor {
                     directory + " is not a storage directory"
                             + (Files.isDirectory(log) ? ". For a SQL member, specify " + log : ""));
         }
+        IdentityFile identity = Objects.requireNonNull(StorageDirectory.owner(disk));
+        survivingReplica.refusal = Requirement.decode(identity.required()).refusal();
         return survivingReplica;
+    }
+
+    /** Adds what the directory yields together with its store, which may be ahead of the journal. */
+    void opened(Restoration restoration) {
+        restoredSlot = restoration.slot();
+        chosenUpTo = restoredSlot > end() ? restoredSlot : chosenUpTo;
+        lastMillis = restoration.time().toEpochMilli();
+    }
+
+    /** {@return why this member was rejected while its cluster was running; empty if it was not} */
+    String refusal() {
+        return refusal;
     }
 
     @Override
@@ -100,6 +121,8 @@ final class SurvivingReplica implements DirectoryVisitor {
                 saw(choice.slot(), choice.value());
             } else if (record instanceof Record.ChosenUpTo prefix) {
                 chosenUpTo = Math.max(chosenUpTo, prefix.slot());
+            } else if (record instanceof Record.Installed installed) {
+                trimmed(group, installed.slot());
             }
         } catch (WireException e) {
             damaged++;
@@ -129,6 +152,7 @@ final class SurvivingReplica implements DirectoryVisitor {
     @Override
     public void trimmed(int group, long upTo) {
         trimmedUpTo = Math.max(trimmedUpTo, upTo);
+        chosenUpTo = Math.max(chosenUpTo, upTo);
     }
 
     /** {@return whether the log starts after the newest snapshot, so that a node's state must come from a store} */
@@ -176,7 +200,10 @@ final class SurvivingReplica implements DirectoryVisitor {
     }
 
     /** {@return the last slot before the first gap caused by corruption} */
-    private long restorableUpTo() {
+    long restorableUpTo() {
+        if (restoredSlot > 0) {
+            return restoredSlot;
+        }
         long slot = damaged == 0 ? end() : snapshotSlot;
         while (readable.containsAll(slot + 1, slot + 1)) {
             slot++;

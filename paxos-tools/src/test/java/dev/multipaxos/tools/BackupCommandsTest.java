@@ -121,7 +121,7 @@ class BackupCommandsTest {
         CommandOutput report = paxos("recover", path(survivor));
 
         assertThat(report.out()).doesNotContain("The best source");
-        assertThat(report.err()).contains("MISSING_FILE", "journal-");
+        assertThat(report.err()).contains("has lost its journal");
         assertThat(report.code()).isEqualTo(CommandFailed.FAILED);
     }
 

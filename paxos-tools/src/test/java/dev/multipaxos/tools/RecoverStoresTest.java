@@ -34,6 +34,7 @@ import dev.multipaxos.wire.Requirement;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -160,6 +161,142 @@ class RecoverStoresTest {
             Files.copy(file, copy);
         }
         return target;
+    }
+
+    private static void deleteSegments(Path data) throws IOException {
+        for (Path file : Directories.list(data)) {
+            if (file.toString().endsWith(".log")) {
+                Files.delete(file);
+            }
+        }
+    }
+
+    /** Closes member 1 after its store was flushed, and leaves the metadata files that a crash would have left. */
+    private void crash(AutoCloseable member, Runnable write) throws Exception {
+        try (member) {
+            trim(data(1), write);
+            for (String name : List.of("IDENTITY", "MANIFEST")) {
+                Files.copy(data(1).resolve(name), directory.resolve(name));
+            }
+        }
+        Files.delete(data(1).resolve("CLOSED"));
+        for (String name : List.of("IDENTITY", "MANIFEST")) {
+            Files.move(directory.resolve(name), data(1).resolve(name), StandardCopyOption.REPLACE_EXISTING);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void a_store_without_a_journal_is_preferred_to_an_older_survivor_and_needs_consent() throws Exception {
+        try (var two = node(2, storage(2)).member(2, members(1, 2)).start();
+                var one = node(1, storage(1)).member(1, members(1, 2)).start()) {
+            one.propose("a").join();
+            two.propose("b").join();
+        }
+        Path old = copy(data(2), directory.resolve("old"));
+        Path oldStore = copy(store(2), directory.resolve("old-store"));
+        try (var two = node(2, storage(2)).member(2, members(1, 2)).start()) {
+            var one = node(1, storage(1)).member(1, members(1, 2)).start();
+            crash(one, () -> two.propose(LARGE).join());
+        }
+        Directories.delete(store(2));
+        deleteSegments(data(1));
+
+        CommandOutput report = paxos("recover", old, data(1), "--store", oldStore);
+        assertThat(report.out())
+                .contains("The best source is node 1", "--allow-incomplete")
+                .doesNotContain("1970", "loses nothing");
+        assertThat(recover(3, list(3), old, data(1)).err())
+                .contains("nothing was restored", "--allow-incomplete")
+                .doesNotContain("with paxos recover");
+        succeeds(recover(3, list(3), old, data(1), "--allow-incomplete"));
+
+        try (var node = node(3, storage(3)).member(3, members(3)).start()) {
+            assertThat(node.propose("").join()).isGreaterThan(3);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void an_older_survivor_needs_consent_if_a_later_one_has_lost_its_store() throws IOException {
+        try (var node = node(1, storage(1)).member(1, members(1)).start()) {
+            node.propose("a").join();
+        }
+        Path old = copy(data(1), directory.resolve("old"));
+        runNode(storage(1));
+        Directories.delete(store(1));
+        deleteSegments(data(1));
+
+        assertThat(recover(2, list(2), old, data(1)).err()).contains("no store was found", "--allow-incomplete");
+        succeeds(recover(2, list(2), old, data(1), "--allow-incomplete"));
+    }
+
+    @Test
+    @Tag("slow")
+    void a_group_is_recovered_from_the_store_of_a_host_without_a_journal() throws Exception {
+        var type = counters(1);
+        try (PaxosHost two = host(2, 1, 2).types(counters(2)).start();
+                PaxosHost one = host(1, 1, 2).types(type).start()) {
+            one.create(type, "g", 2).join().propose("a").join();
+            assertThat(two.status().stopped()).isZero();
+        }
+        Path old = copy(data(2), directory.resolve("old"));
+        try (PaxosHost two = host(2, 1, 2).types(counters(2)).start()) {
+            var restarted = counters(1);
+            PaxosHost one = host(1, 1, 2).types(restarted).start();
+            crash(one, () -> one.group(restarted, "g").propose(LARGE).join());
+            assertThat(two.status().stopped()).isZero();
+        }
+        Directories.delete(store(2));
+        deleteSegments(data(1));
+
+        assertThat(recover(3, list(3), old, data(1)).err()).contains("nothing was restored", "--allow-incomplete");
+        succeeds(recover(3, list(3), old, data(1), "--allow-incomplete"));
+
+        var restored = counters(3);
+        try (PaxosHost host = host(3, 3).types(restored).start()) {
+            assertThat(host.group(restored, "g").propose("").join()).isGreaterThan(2);
+        }
+    }
+
+    private void recordDivergence(int id) throws IOException {
+        try (FileStorage storage = storage(id)) {
+            storage.open(id, Objects.requireNonNull(storage.foundingRecord()));
+            storage.replay((group, kind, slotFrom, slotTo, body) -> {});
+            storage.require(Requirement.decode(storage.required())
+                    .withRefusal("it has diverged", true)
+                    .encode());
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void no_group_is_complete_if_a_survivor_has_diverged() throws IOException {
+        var type = counters(1);
+        try (PaxosHost one = host(1, 1).types(type).start()) {
+            one.create(type, "g").join().propose("a").join();
+        }
+        succeeds(recover(2, list(2), data(1))); // The new directory records every slot as chosen.
+        assertThat(paxos("recover", data(2)).out()).contains(" COMPLETE");
+        recordDivergence(2);
+
+        assertThat(paxos("recover", data(2)).out())
+                .contains("UNCONFIRMED", "it has diverged")
+                .doesNotContain(" COMPLETE", "loses nothing");
+    }
+
+    @Test
+    void the_report_names_a_node_that_has_diverged_and_no_error_advises_a_recovery() throws IOException {
+        try (var node = node(1, storage(1)).member(1, members(1)).start()) {
+            node.propose("a").join();
+        }
+        recordDivergence(1);
+        assertThat(paxos("recover", data(1)).err()).contains("it has diverged");
+
+        Files.write(data(1).resolve("IDENTITY"), new byte[8192]);
+        CommandOutput refused = paxos("recover", data(1));
+        assertThat(refused.code()).isNotZero();
+        assertThat(refused.err()).doesNotContain("with paxos recover");
     }
 
     /** File locks belong to a process, so the command runs in another one. */

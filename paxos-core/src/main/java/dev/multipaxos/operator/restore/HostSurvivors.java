@@ -48,7 +48,9 @@ public final class HostSurvivors implements HostSource {
             for (DurableStorage storage : storages) {
                 open(storage);
             }
-            hosts.sort(Comparator.comparingInt(host -> host.source().node()));
+            // Among equal replicas, the first one is used.
+            hosts.sort(Comparator.comparing((Host host) -> host.source().lacksEnd())
+                    .thenComparingInt(host -> host.source().node()));
             this.best = best(hosts, Host::source);
             for (GroupEntry entry : best.catalog().catalog().groups()) {
                 if (!entry.ending()) {
@@ -65,8 +67,9 @@ public final class HostSurvivors implements HostSource {
     }
 
     private void open(DurableStorage storage) throws IOException {
-        OfflineJournal journal = OfflineJournal.forReading(storage);
-        SurvivorSource source = SurvivorSource.open(journal.catalog(), SurvivorSource.NO_STORES);
+        SalvagedStorage whole = new SalvagedStorage(storage);
+        OfflineJournal journal = OfflineJournal.forReading(whole);
+        SurvivorSource source = SurvivorSource.open(journal.catalog(), whole, SurvivorSource.NO_STORES);
         Host host = new Host(journal, source, new CatalogReplica(source.bootstrapConfig()));
         hosts.add(host);
         if (source.bootstrapConfig().group() != BootstrapConfig.CATALOG) {
@@ -113,15 +116,22 @@ public final class HostSurvivors implements HostSource {
         List<String> problems = new ArrayList<>();
         // The number of surviving replicas that the best surviving catalog still lists for this group.
         int current = 0;
+        long knownChosen = 0; // The last slot that any replica, even an unusable one, knows to be chosen.
         for (Host host : hosts) {
             int id = host.source().node();
             // Use this host's own catalog. If the host missed a move of the group, it still has its old replica, which
-            // is better than none.
-            GroupEntry known = host.catalog().catalog().group(entry.id());
+            // is better than none. A host that has lost a part of its catalog may have any replica of the best one.
+            GroupEntry known = !host.source().missing().isEmpty() && entry.on(id) != null
+                    ? entry
+                    : host.catalog().catalog().group(entry.id());
             Placement own = known == null ? null : known.on(id);
             try {
                 if (known != null && own != null) {
-                    replicas.add(replica(host, known, own));
+                    DurableStorage part = host.journal().part(own.number());
+                    knownChosen = Math.max(knownChosen, part.trimmedUpTo(own.number()));
+                    Replica replica = replica(host, part, known, own);
+                    knownChosen = Math.max(knownChosen, replica.source().extent().chosenUpTo());
+                    replicas.add(replica);
                     current += own.equals(entry.on(id)) ? 1 : 0;
                 }
             } catch (IOException e) {
@@ -139,15 +149,24 @@ public final class HostSurvivors implements HostSource {
         sources.put(entry.id(), from);
         long chosen = from.source().extent().chosenUpTo();
         boolean isComplete = !entry.isMoving()
+                && hosts.stream().noneMatch(host -> host.source().hasDiverged())
+                && replicas.stream().noneMatch(replica -> replica.source().hasDiverged())
                 && current >= entry.quorums().phase1()
                 && replicas.stream()
                         .map(replica -> replica.source().extent())
                         .allMatch(extent -> extent.end() <= chosen && extent.damaged() == 0);
-        return new Group(entry, report(entry, from, isComplete), from.host());
+        String missing = from.source().missing();
+        if (missing.isEmpty() && from.source().extent().restorableUpTo() < knownChosen) {
+            problems.add(0, "slots up to " + knownChosen + " were chosen, but no survivor can restore them");
+            missing = String.join("; ", problems);
+        }
+        replicas.stream()
+                .filter(replica -> replica.host() != from.host() && replica.source().hasDiverged())
+                .forEach(replica -> warnings.addAll(replica.source().warnings()));
+        return new Group(entry, report(entry, from, missing, isComplete), from.host());
     }
 
-    private Replica replica(Host host, GroupEntry known, Placement own) throws IOException {
-        DurableStorage part = host.journal().part(own.number());
+    private Replica replica(Host host, DurableStorage part, GroupEntry known, Placement own) throws IOException {
         SurvivorSource source = SurvivorSource.ofPart(part, host.source(), known, own.number(), stores);
         if (own.moves() > 0 && source.extent().restorableUpTo() == 0) {
             throw new IOException("the group was moving there, and its data had not arrived");
@@ -158,7 +177,7 @@ public final class HostSurvivors implements HostSource {
         return new Replica(host.source().node(), source);
     }
 
-    private static RestoredGroup report(GroupEntry entry, Replica from, boolean isComplete) {
+    private static RestoredGroup report(GroupEntry entry, Replica from, String missing, boolean isComplete) {
         SurvivorSource source = from.source();
         long slot = source.extent().restorableUpTo();
         Instant time = Instant.ofEpochMilli(source.timeMillis());
@@ -167,9 +186,9 @@ public final class HostSurvivors implements HostSource {
                 ? "it is empty on host " + from.host() + ", so any command that it acknowledged is lost"
                 : "host " + from.host() + " has it up to slot " + slot + ". Commands acknowledged after " + time
                         + " may be lost";
-        if (!source.missing().isEmpty()) {
+        if (!missing.isEmpty()) {
             state = slot == 0 ? State.LOST : State.INCOMPLETE;
-            remark = source.missing();
+            remark = missing;
         } else if (!source.warnings().isEmpty()) {
             remark += ". " + String.join(". ", source.warnings());
         } else if (isComplete) {

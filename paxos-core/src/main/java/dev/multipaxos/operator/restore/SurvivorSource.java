@@ -45,6 +45,7 @@ public final class SurvivorSource implements RestoreSource {
     private static final int READ_BYTES = 4 << 20;
 
     private final DurableStorage storage;
+    private final SalvagedStorage whole; // On a host, the storage that all groups share.
     private final BootstrapConfig bootstrapConfig;
     private final int node;
     private final int group;
@@ -58,6 +59,8 @@ public final class SurvivorSource implements RestoreSource {
     private final long storageId;
     private final LogExtent extent;
     private final long timeMillis;
+    private final boolean lostVotes; // Whether the journal shows that it held slots after the last restorable one.
+    private final boolean hasDiverged;
 
     /**
      * Opens a data directory in the same way as a starting node does, so the directory must not be in use.
@@ -65,6 +68,19 @@ public final class SurvivorSource implements RestoreSource {
      * @throws IOException if the storage cannot be read or lacks required data
      */
     public static SurvivorSource open(DurableStorage storage, SurvivingStores stores) throws IOException {
+        SalvagedStorage whole = new SalvagedStorage(storage);
+        SurvivorSource source = open(whole, whole, stores);
+        if (source.last == 0 && whole.lacksEnd()) {
+            source.close();
+            throw new IOException(storage + " has lost its journal, and no snapshot or store was found. If the state"
+                    + " is in a store, specify its directory (--store). Otherwise use another member or a backup");
+        }
+        return source;
+    }
+
+    /** Opens a node's storage, or the catalog's part of a host's storage. */
+    static SurvivorSource open(DurableStorage storage, SalvagedStorage whole, SurvivingStores stores)
+            throws IOException {
         BootstrapConfig bootstrapConfig = bootstrapConfigOf(storage);
         int node = storage.node();
         storage.salvage();
@@ -74,7 +90,7 @@ public final class SurvivorSource implements RestoreSource {
             RecordedStores recorded = new RecordedStores(storage);
             Replica replica =
                     new Replica(node, storageId, RecordedStores.NODE, "", 0, recorded.directory(RecordedStores.NODE));
-            return new SurvivorSource(storage, bootstrapConfig, bootstrapConfig.group(), recorded, replica, stores);
+            return new SurvivorSource(storage, whole, bootstrapConfig, bootstrapConfig.group(), recorded, replica, stores);
         } catch (Throwable failure) {
             storage.close();
             throw failure;
@@ -92,7 +108,7 @@ public final class SurvivorSource implements RestoreSource {
                 entry.name(),
                 number,
                 catalog.recorded.directory(entry.type()));
-        return new SurvivorSource(part, catalog.bootstrapConfig, number, catalog.recorded, replica, stores);
+        return new SurvivorSource(part, catalog.whole, catalog.bootstrapConfig, number, catalog.recorded, replica, stores);
     }
 
     /** {@return the bootstrap configuration of a storage that is not open} */
@@ -110,6 +126,7 @@ public final class SurvivorSource implements RestoreSource {
 
     private SurvivorSource(
             DurableStorage storage,
+            SalvagedStorage whole,
             BootstrapConfig bootstrapConfig,
             int group,
             RecordedStores recorded,
@@ -117,12 +134,15 @@ public final class SurvivorSource implements RestoreSource {
             SurvivingStores stores)
             throws IOException {
         this.storage = storage;
+        this.whole = whole;
         this.bootstrapConfig = bootstrapConfig;
         this.node = replica.node();
         this.group = group;
         this.storageId = replica.storageId();
         this.recorded = recorded;
-        warnOfRefusal();
+        Requirement required = Requirement.decode(storage.required());
+        this.hasDiverged = required.differs();
+        warnOfRefusal(required.refusal());
         Votes votes = new Votes();
         storage.replay(votes);
         long needed = Math.max(storage.trimmedUpTo(group), votes.installed);
@@ -133,6 +153,17 @@ public final class SurvivorSource implements RestoreSource {
         this.chosenUpTo = Math.max(votes.chosenUpTo, snapshotSlot());
         this.extent = new LogExtent(last, chosenUpTo, Math.max(chosenUpTo, votes.top), votes.lastVote, votes.damaged);
         this.timeMillis = Math.max(snapshotTimeMillis, last >= votes.top ? votes.stampMillis : 0);
+        // A gap is reported with one slot more than it is known to have held.
+        this.lostVotes = votes.damaged > 0 && (last < votes.top || votes.lost.containsAll(last + 2, last + 2));
+    }
+
+    /** {@return whether this replica was stopped because its history or state differed from the majority's} */
+    boolean hasDiverged() {
+        return hasDiverged;
+    }
+
+    boolean lacksEnd() {
+        return whole.lacksEnd();
     }
 
     long storageId() {
@@ -216,8 +247,7 @@ public final class SurvivorSource implements RestoreSource {
                         + " needs its state machine: pass that to Restoration as SurvivingStores. Otherwise use another member or a backup");
     }
 
-    private void warnOfRefusal() throws IOException {
-        String why = Requirement.decode(storage.required()).refusal();
+    private void warnOfRefusal(String why) {
         if (!why.isEmpty()) {
             warnings.add(storage + " was rejected while its cluster was running, so"
                     + " another member or a backup may be a better source: " + why);
@@ -340,9 +370,12 @@ public final class SurvivorSource implements RestoreSource {
 
     @Override
     public String missing() {
-        return last >= chosenUpTo
-                ? ""
-                : "slots up to " + chosenUpTo + " were chosen, but " + storage + " has lost slot " + (last + 1);
+        if (last < chosenUpTo) {
+            return "slots up to " + chosenUpTo + " were chosen, but " + storage + " has lost slot " + (last + 1);
+        }
+        return lostVotes || lacksEnd()
+                ? storage + " has lost records that may have held acknowledged commands after slot " + last
+                : "";
     }
 
     @Override

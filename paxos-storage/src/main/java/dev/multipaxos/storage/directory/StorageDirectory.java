@@ -224,9 +224,6 @@ public final class StorageDirectory {
                 .map(SegmentHeader::segment)
                 .toList();
         String last = Segment.name(listed.segments().get(listed.segments().size() - 1));
-        if (ids.isEmpty() && names.stream().allMatch(name -> SnapshotName.parse(name) == null)) {
-            throw StorageErrors.missing(disk.describe(last), "no segment or snapshot is left");
-        }
         SegmentHeader lastHeader = header(disk, last);
         try (DiskFile file = Segment.open(disk, last)) {
             lacksLastSegment = content != null && (lastHeader == null || file.size() < lastHeader.bytes());
