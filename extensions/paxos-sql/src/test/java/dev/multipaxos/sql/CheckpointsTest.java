@@ -221,8 +221,8 @@ class CheckpointsTest {
     }
 
     @Test
-    void connections_that_write_ask_for_a_full_fsync(@TempDir Path directory) throws SQLException {
-        try (Connection connection = Connections.writer(directory.resolve("db"))) {
+    void connections_that_write_ask_for_a_full_fsync(@TempDir Path directory) throws Exception {
+        try (Connection connection = Connections.writer(Files.createFile(directory.resolve("db")))) {
             assertThat(Connections.number(connection, "PRAGMA fullfsync")).isOne();
             assertThat(Connections.number(connection, "PRAGMA checkpoint_fullfsync"))
                     .isOne();

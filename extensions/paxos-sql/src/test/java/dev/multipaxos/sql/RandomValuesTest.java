@@ -9,6 +9,7 @@ import dev.multipaxos.sql.sqlite.Cells;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.sqlite.StatementCache;
 import dev.multipaxos.sql.text.SqlText;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -157,7 +158,7 @@ class RandomValuesTest {
         SplittableRandom random = new SplittableRandom(schema);
         List<List<Request>> log = new ArrayList<>();
         int written = 0;
-        try (Connection plain = Connections.writer(directory.resolve("plain"));
+        try (Connection plain = Connections.writer(Files.createFile(directory.resolve("plain")));
                 LocalMember one = new LocalMember(directory.resolve("one"), log);
                 LocalMember other = new LocalMember(directory.resolve("other"), log)) {
             for (SqlText statement : SqlText.statements(TABLES.get(schema))) {

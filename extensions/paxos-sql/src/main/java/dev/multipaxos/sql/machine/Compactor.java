@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +32,8 @@ import org.slf4j.LoggerFactory;
  *       ({@link Rebuild}), and switches to it. It does the same if long readers keep the write-ahead log growing.
  * </ol>
  *
- * <p>Once an hour, it also deletes old receipts, which otherwise only a batch does.
+ * <p>Once an hour, it also deletes old receipts, which otherwise only a batch does. If a file of the database has been
+ * deleted, the round writes a successor from the open connection instead.
  *
  * <p>The apply thread runs the steps that change the open database, in {@link Pauses}. Only a failure to make the
  * switch durable stops the member.
@@ -61,6 +63,7 @@ final class Compactor implements AutoCloseable {
     private final Pauses pauses;
     private final Thread thread;
     private volatile @Nullable Rebuild rebuild;
+    private volatile String lostReason = "";
     private volatile boolean hasNewBatches; // whether a batch was applied since the last round
 
     // This object's monitor guards the following fields.
@@ -153,6 +156,15 @@ final class Compactor implements AutoCloseable {
      * @param quiet whether writes have paused
      */
     synchronized void compact(boolean quiet) {
+        if (checkpoints.failure() == null && files.isLost(checkpoints.file())) {
+            try {
+                pauses.await(this::replaceLostFiles);
+            } catch (SQLException | IOException | CancellationException e) {
+                LOG.debug("the files in {} are not replaced in this round", files.directory(), e);
+            }
+            return;
+        }
+        lostReason = "";
         if (!store.isUpgraded() || checkpoints.failure() != null) {
             return;
         }
@@ -178,6 +190,46 @@ final class Compactor implements AutoCloseable {
             if (hasRoom(current, usage, usableBytes - floorBytes)) {
                 rebuild(current, usage, floorBytes);
             }
+        }
+    }
+
+    /** {@return why deleted files could not be replaced; empty if none are missing} Any thread may call this. */
+    String lostReason() {
+        return lostReason;
+    }
+
+    /**
+     * Copies the database to a successor if one of its files has been deleted. Only open connections can still read
+     * it, so this runs on the apply thread, while no transaction is open.
+     *
+     * @return whether the files were replaced
+     */
+    boolean replaceLostFiles() {
+        OpenDatabase old = store.database();
+        if (!files.isLost(old.file())) {
+            return false;
+        }
+        Path next = null;
+        try {
+            files.createDirectory();
+            next = files.next();
+            Snapshots.copy(old.statements()::connection, files, next);
+            remove(switchTo(next, () -> {}));
+            lostReason = "";
+            LOG.warn("files in {} were deleted, so the database was written again as {}", files.directory(), next);
+            return true;
+        } catch (SQLException | IOException e) {
+            if (next != null && checkpoints.failure() == null) {
+                files.discard(next);
+            }
+            boolean isNew = lostReason.isEmpty();
+            lostReason = "files of the database in " + files.directory() + " were deleted, and cannot be written again: "
+                    + e + ". Check the disk's free space and permissions. Do not stop this member unless another one"
+                    + " has its files";
+            if (isNew) {
+                LOG.error("{}", lostReason);
+            }
+            return false;
         }
     }
 
@@ -251,7 +303,7 @@ final class Compactor implements AutoCloseable {
                 checkpoints.checkpoint(); // The switch waits for a running checkpoint, so the next one must be short.
                 started.catchUp();
                 crashPoints.reached("the copy has caught up");
-                old = pauses.await(() -> started.finish(store.database()) ? switchTo(started) : null);
+                old = pauses.await(() -> started.finish(store.database()) ? switchTo(started.target(), started::keep) : null);
             }
             policy.rebuilt(usage, copyBytes, startNanos, System.nanoTime());
             LOG.info(
@@ -273,13 +325,16 @@ final class Compactor implements AutoCloseable {
         }
     }
 
-    /** Makes a finished successor the database, on the apply thread, and returns the previous database. */
-    private OpenDatabase switchTo(Rebuild finished) throws SQLException, IOException {
-        Path next = finished.target();
+    /**
+     * Makes a finished successor the database, on the apply thread, and returns the previous database.
+     *
+     * @param keep runs when the successor must no longer be deleted
+     */
+    private OpenDatabase switchTo(Path next, Runnable keep) throws SQLException, IOException {
         files.prepare(next);
         OpenDatabase successor = OpenDatabase.open(next, crashPoints);
         OpenDatabase old = store.database();
-        finished.keep();
+        keep.run();
         try {
             files.commit();
             rebuild = null;

@@ -518,11 +518,15 @@ final class SlotStore implements Compactor.Store, AutoCloseable {
 
     private void closeFiles() throws SQLException {
         staging.close();
+        if (!transaction.isOpen() && checkpoints.failure() == null) {
+            compactor.replaceLostFiles();
+        }
         localReads.endBypass();
         checkpoints.close();
         readers.close();
         if (checkpoints.failure() == null) {
             database.close();
+            files.leaveEmptyLog(database.file());
         } else {
             database.closeWithoutCheckpoint();
         }

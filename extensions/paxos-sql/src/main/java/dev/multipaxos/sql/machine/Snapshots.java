@@ -24,9 +24,11 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.sqlite.SQLiteConnection;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.core.DB;
 
@@ -58,17 +60,9 @@ final class Snapshots {
             Dump.write(reader, out);
             return;
         }
-        long bytes = Connections.number(reader.connection(), "PRAGMA page_count")
-                * Connections.number(reader.connection(), "PRAGMA page_size");
-        long marginBytes = Math.min(MARGIN_BYTES, 4 * bytes);
-        checkSpace(files, bytes + marginBytes);
         Path copy = files.temporary();
         try {
-            DB source = reader.connection().getDatabase();
-            int code = source.backup("main", copy.toString(), (remaining, pages) -> reader.connection());
-            if (code != SQLiteErrorCode.SQLITE_OK.code) {
-                throw DB.newSQLException(code, "cannot copy it to " + copy);
-            }
+            long marginBytes = copy(reader::connection, files, copy);
             reader.close();
             compact(copy, files);
             amendment.applyTo(copy);
@@ -87,6 +81,27 @@ final class Snapshots {
         } finally {
             files.discard(copy);
         }
+    }
+
+    /**
+     * Copies a database page by page into an empty file.
+     *
+     * @param source is asked again after each step, and may throw to end the copy
+     * @return the free space that further writes must leave
+     */
+    static long copy(Supplier<Connection> source, DatabaseFiles files, Path target) throws IOException, SQLException {
+        long bytes = Connections.number(source.get(), "PRAGMA page_count")
+                * Connections.number(source.get(), "PRAGMA page_size");
+        long marginBytes = Math.min(MARGIN_BYTES, 4 * bytes);
+        checkSpace(files, bytes + marginBytes);
+        DB database = source.get().unwrap(SQLiteConnection.class).getDatabase();
+        int code = database.backup("main", target.toString(), (remaining, pages) -> {
+            Connection unused = source.get();
+        });
+        if (code != SQLiteErrorCode.SQLITE_OK.code) {
+            throw DB.newSQLException(code, "cannot copy it to " + target);
+        }
+        return marginBytes;
     }
 
     private static void checkSpace(DatabaseFiles files, long neededBytes) throws IOException {

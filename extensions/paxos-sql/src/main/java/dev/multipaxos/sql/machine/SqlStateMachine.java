@@ -3,6 +3,7 @@ package dev.multipaxos.sql.machine;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.Snapshot;
+import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.service.RequestService;
 import dev.multipaxos.service.ServiceLink;
 import dev.multipaxos.sql.certified.CertifiedDatabase;
@@ -124,6 +125,12 @@ public final class SqlStateMachine
     @Override
     public Path storeDirectory() {
         return files.directory();
+    }
+
+    @Override
+    public String storeFullReason() {
+        SlotStore open = store;
+        return open == null ? "" : open.compactor().lostReason();
     }
 
     @Override
@@ -251,8 +258,8 @@ public final class SqlStateMachine
      * Wraps a database error in an exception that stops the node. The error affects only this member, so it must not
      * become the command's result. The node executes the slot again after a restart.
      */
-    private IllegalStateException failed(SQLException e) {
-        return new IllegalStateException(
+    private StoreFailedException failed(SQLException e) {
+        return new StoreFailedException(
                 "the database in " + files.directory() + " failed: " + Connections.message(e) + ". " + files.advice(e),
                 e);
     }

@@ -11,6 +11,7 @@ import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteConnection;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
+import org.sqlite.SQLiteOpenMode;
 
 /** Opens connections to a database file and classifies SQLite's errors. */
 public final class Connections {
@@ -25,9 +26,10 @@ public final class Connections {
 
     private Connections() {}
 
-    /** {@return a connection that can write} */
+    /** {@return a connection that can write} The file must exist, so that no empty one replaces a deleted one. */
     public static Connection writer(Path file) throws SQLException {
         SQLiteConfig config = config();
+        config.resetOpenMode(SQLiteOpenMode.CREATE);
         config.setJournalMode(SQLiteConfig.JournalMode.WAL);
         config.setSynchronous(
                 SQLiteConfig.SynchronousMode.NORMAL); // Commits need no fsync, because the cluster's log is durable.

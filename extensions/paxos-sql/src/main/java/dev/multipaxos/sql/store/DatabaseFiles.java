@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.SyncFailedException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -16,6 +17,7 @@ import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -109,6 +111,25 @@ public final class DatabaseFiles {
         }
         restrictAccess();
         return file;
+    }
+
+    /** {@return whether a file of the open database has been deleted} Any thread may call this. */
+    public boolean isLost(Path file) {
+        return !Stream.of(directory.resolve(CURRENT), file, WalFile.of(file)).allMatch(Files::exists);
+    }
+
+    /**
+     * Leaves an empty write-ahead log beside a closed database, whose log SQLite has deleted. A copy of the directory
+     * then overwrites the log of an earlier copy, which SQLite would apply to the newer file.
+     */
+    public void leaveEmptyLog(Path file) {
+        try {
+            create(WalFile.of(file));
+        } catch (FileAlreadyExistsException e) {
+            // Another connection keeps the current log.
+        } catch (IOException e) {
+            LOG.warn("cannot create {}. Copy {} only to an empty directory", WalFile.of(file), directory, e);
+        }
     }
 
     /** Earlier versions created the files with the default permissions. */

@@ -15,7 +15,7 @@ public final class WalFile {
 
     private WalFile() {}
 
-    private static Path of(Path database) {
+    static Path of(Path database) {
         return Path.of(database + "-wal");
     }
 

@@ -3,6 +3,7 @@ package dev.multipaxos.sql.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.sql.sqlite.Connections;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -18,11 +19,11 @@ class WrittenPagesTest implements Checkpoints.Listener {
     public void syncFailed() {}
 
     @Test
-    void pages_that_a_reader_holds_back_are_counted_once(@TempDir Path directory) throws SQLException {
+    void pages_that_a_reader_holds_back_are_counted_once(@TempDir Path directory) throws Exception {
         Path file = directory.resolve("db");
         Readers readers = new Readers(file);
         Checkpoints checkpoints = new Checkpoints(file, 0, Long.MAX_VALUE, readers, this, CrashPoints.NONE);
-        try (Connection writer = Connections.writer(file)) {
+        try (Connection writer = Connections.writer(Files.createFile(file))) {
             LibraryTables.create(writer);
             Connections.run(writer, "CREATE TABLE t(v)");
             Readers.Reader reader = readers.begin();

@@ -1,0 +1,129 @@
+package dev.multipaxos.sql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Consistency;
+import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.sql.proto.SqlProto.Request;
+import dev.multipaxos.util.Directories;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Deletes and copies the files of a running member. */
+@DisabledOnOs(value = OS.WINDOWS, disabledReason = "open files cannot be deleted or copied")
+class LostDatabaseFilesTest {
+    private final List<List<Request>> log = new ArrayList<>();
+
+    @TempDir
+    private Path directory;
+
+    private Path files() {
+        return directory.resolve("sql");
+    }
+
+    private LocalMember withOneRow() throws IOException {
+        LocalMember member = LocalMember.upgraded(files(), log);
+        member.migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY)");
+        member.update("INSERT INTO t VALUES(1)");
+        return member;
+    }
+
+    private void assertStored(Path place, int rows) throws IOException {
+        try (LocalMember again = new LocalMember(place, log)) {
+            assertThat(again.slot()).isEqualTo(log.size());
+            assertThat(again.query("SELECT * FROM t")).hasSize(rows);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "CURRENT", "db-1", "db-1-wal"})
+    void a_running_member_writes_deleted_files_again(String name) throws IOException {
+        try (LocalMember member = withOneRow()) {
+            Directories.delete(files().resolve(name));
+            member.machine().compact();
+
+            assertThat(files().resolve("CURRENT")).hasContent("db-2");
+            assertThat(member.query("SELECT * FROM t")).hasSize(1);
+            member.update("INSERT INTO t VALUES(2)");
+        }
+        assertStored(files(), 2);
+    }
+
+    @Test
+    @Tag("slow")
+    void a_cluster_heals_after_the_files_of_all_members_were_deleted() throws IOException {
+        try (Trio trio = new Trio(directory)) {
+            trio.member(1).migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY)");
+            trio.awaitBootstrap();
+            for (int id = 1; id <= 3; id++) {
+                assertThat(trio.member(id).query(Consistency.LINEARIZABLE, "SELECT * FROM t")).isEmpty();
+                Directories.delete(trio.directory(id).resolve("sql"));
+            }
+            for (int id = 1; id <= 3; id++) {
+                Path current = trio.directory(id).resolve("sql/CURRENT");
+                Cluster.await(Duration.ofMinutes(1), () -> Files.exists(current));
+            }
+            trio.member(1).transact(sql -> sql.update("INSERT INTO t VALUES(1)"));
+            for (int id = 1; id <= 3; id++) {
+                assertThat(trio.member(id).query(Consistency.LINEARIZABLE, "SELECT * FROM t")).hasSize(1);
+            }
+        }
+    }
+
+    @Test
+    void a_member_writes_deleted_files_again_before_it_stops() throws IOException {
+        try (LocalMember member = withOneRow()) {
+            member.machine().checkpoint();
+            Directories.delete(files());
+        }
+        assertStored(files(), 1);
+    }
+
+    @Test
+    void a_member_that_cannot_write_deleted_files_again_reports_it_until_it_can() throws IOException {
+        try (LocalMember member = withOneRow()) {
+            Directories.delete(files());
+            Files.createFile(files());
+            member.machine().compact();
+            assertThat(member.machine().storeFullReason()).contains(files().toString(), "Do not stop");
+
+            Files.delete(files());
+            member.machine().compact();
+            assertThat(member.machine().storeFullReason()).isEmpty();
+        }
+        assertStored(files(), 1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_second_copy_after_the_stop_supersedes_the_files_of_the_first(boolean replacesFile) throws IOException {
+        Path copy = Files.createDirectory(directory.resolve("copy"));
+        try (LocalMember member = withOneRow()) {
+            copyInto(copy);
+            if (replacesFile) {
+                member.install(member);
+            }
+            member.update("INSERT INTO t VALUES(2)");
+        }
+        copyInto(copy);
+        assertStored(copy, 2);
+    }
+
+    private void copyInto(Path copy) throws IOException {
+        for (Path file : Directories.list(files())) {
+            Files.copy(file, copy.resolve(files().relativize(file)), StandardCopyOption.REPLACE_EXISTING);
+        }
+    }
+}
