@@ -121,8 +121,8 @@ final class RecoverCommand implements Callable<Integer> {
                 .filter(survivor -> !problems.containsKey(survivor))
                 .sorted(Comparator.comparingInt(SurvivingReplica::damaged))
                 .reduce((best, other) -> other.isBetterThan(best) ? other : best)
-                .orElseThrow(() ->
-                        new CommandFailed(CommandFailed.FAILED, String.join(System.lineSeparator(), problems.values())));
+                .orElseThrow(() -> new CommandFailed(
+                        CommandFailed.FAILED, String.join(System.lineSeparator(), problems.values())));
         problems.values().forEach(problem -> output.progress("WARNING: " + problem));
         survivors.stream()
                 .filter(survivor -> !survivor.refusal().isEmpty())
@@ -131,8 +131,8 @@ final class RecoverCommand implements Callable<Integer> {
         String shortfall = survivors.stream()
                 .filter(other -> other.chosenUpTo() > source.restorableUpTo()
                         || (problems.containsKey(other) && other.isBetterThan(source)))
-                .map(other -> other.directory() + " had slots up to " + other.end() + ", but the best source ends at slot "
-                        + source.restorableUpTo())
+                .map(other -> other.directory() + " had slots up to " + other.end()
+                        + ", but the best source ends at slot " + source.restorableUpTo())
                 .findFirst()
                 .orElse(shortfalls.getOrDefault(source, ""));
         boolean isAccepted = shortfall.isEmpty() || member.allowsIncomplete();
@@ -176,7 +176,8 @@ final class RecoverCommand implements Callable<Integer> {
             throws IOException {
         return 2 * survivors.size() > restoration.oldMembership().members().size()
                 ? Optional.of("These " + (restoration.isOfHosts() ? "hosts" : "nodes")
-                        + " are a majority of the old cluster. First try to start them")
+                        + " are a majority of the old cluster. First try to start them,"
+                        + " unless they have refused to start")
                 : Optional.empty();
     }
 
@@ -261,7 +262,8 @@ final class RecoverCommand implements Callable<Integer> {
         output.line("To recover, add --to DIRECTORY --node N --members 1=HOST:PORT,… for each host of a new cluster");
     }
 
-    private void printSurvivors(List<SurvivingReplica> survivors, SurvivingReplica best, String shortfall) throws IOException {
+    private void printSurvivors(List<SurvivingReplica> survivors, SurvivingReplica best, String shortfall)
+            throws IOException {
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
@@ -298,7 +300,8 @@ final class RecoverCommand implements Callable<Integer> {
             output.line("INCOMPLETE: " + shortfall + ". Recovering the rest needs --allow-incomplete");
         }
         if (survivors.size() > 1) {
-            output.line("If these nodes are a majority of the old cluster, first try to start them");
+            output.line("If these nodes are a majority of the old cluster, first try to start them,"
+                    + " unless they have refused to start");
         }
         output.line("To recover from it, add --to DIRECTORY --node N --members 1=HOST:PORT,… for each member of"
                 + " a new cluster");

@@ -172,12 +172,14 @@ class RecoverStoresTest {
     }
 
     /** Closes member 1 after its store was flushed, and leaves the metadata files that a crash would have left. */
-    private void crash(AutoCloseable member, Runnable write) throws Exception {
-        try (member) {
+    private void crash(Runnable close, Runnable write) throws IOException {
+        try {
             trim(data(1), write);
             for (String name : List.of("IDENTITY", "MANIFEST")) {
                 Files.copy(data(1).resolve(name), directory.resolve(name));
             }
+        } finally {
+            close.run();
         }
         Files.delete(data(1).resolve("CLOSED"));
         for (String name : List.of("IDENTITY", "MANIFEST")) {
@@ -197,7 +199,7 @@ class RecoverStoresTest {
         Path oldStore = copy(store(2), directory.resolve("old-store"));
         try (var two = node(2, storage(2)).member(2, members(1, 2)).start()) {
             var one = node(1, storage(1)).member(1, members(1, 2)).start();
-            crash(one, () -> two.propose(LARGE).join());
+            crash(one::close, () -> two.propose(LARGE).join());
         }
         Directories.delete(store(2));
         deleteSegments(data(1));
@@ -244,7 +246,7 @@ class RecoverStoresTest {
         try (PaxosHost two = host(2, 1, 2).types(counters(2)).start()) {
             var restarted = counters(1);
             PaxosHost one = host(1, 1, 2).types(restarted).start();
-            crash(one, () -> one.group(restarted, "g").propose(LARGE).join());
+            crash(one::close, () -> one.group(restarted, "g").propose(LARGE).join());
             assertThat(two.status().stopped()).isZero();
         }
         Directories.delete(store(2));

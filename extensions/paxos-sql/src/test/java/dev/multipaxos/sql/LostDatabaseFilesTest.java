@@ -68,7 +68,8 @@ class LostDatabaseFilesTest {
             trio.member(1).migrate("1", "CREATE TABLE t(id INTEGER PRIMARY KEY)");
             trio.awaitBootstrap();
             for (int id = 1; id <= 3; id++) {
-                assertThat(trio.member(id).query(Consistency.LINEARIZABLE, "SELECT * FROM t")).isEmpty();
+                assertThat(trio.member(id).query(Consistency.LINEARIZABLE, "SELECT * FROM t"))
+                        .isEmpty();
                 Directories.delete(trio.directory(id).resolve("sql"));
             }
             for (int id = 1; id <= 3; id++) {
@@ -77,7 +78,8 @@ class LostDatabaseFilesTest {
             }
             trio.member(1).transact(sql -> sql.update("INSERT INTO t VALUES(1)"));
             for (int id = 1; id <= 3; id++) {
-                assertThat(trio.member(id).query(Consistency.LINEARIZABLE, "SELECT * FROM t")).hasSize(1);
+                assertThat(trio.member(id).query(Consistency.LINEARIZABLE, "SELECT * FROM t"))
+                        .hasSize(1);
             }
         }
     }

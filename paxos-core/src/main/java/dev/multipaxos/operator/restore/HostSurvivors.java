@@ -130,7 +130,8 @@ public final class HostSurvivors implements HostSource {
                     DurableStorage part = host.journal().part(own.number());
                     knownChosen = Math.max(knownChosen, part.trimmedUpTo(own.number()));
                     Replica replica = replica(host, part, known, own);
-                    knownChosen = Math.max(knownChosen, replica.source().extent().chosenUpTo());
+                    knownChosen =
+                            Math.max(knownChosen, replica.source().extent().chosenUpTo());
                     replicas.add(replica);
                     current += own.equals(entry.on(id)) ? 1 : 0;
                 }
@@ -150,7 +151,7 @@ public final class HostSurvivors implements HostSource {
         long chosen = from.source().extent().chosenUpTo();
         boolean isComplete = !entry.isMoving()
                 && hosts.stream().noneMatch(host -> host.source().hasDiverged())
-                && replicas.stream().noneMatch(replica -> replica.source().hasDiverged())
+                && replicas.stream().map(Replica::source).noneMatch(source -> source.hasDiverged() || source.lacksEnd())
                 && current >= entry.quorums().phase1()
                 && replicas.stream()
                         .map(replica -> replica.source().extent())
@@ -161,7 +162,8 @@ public final class HostSurvivors implements HostSource {
             missing = String.join("; ", problems);
         }
         replicas.stream()
-                .filter(replica -> replica.host() != from.host() && replica.source().hasDiverged())
+                .filter(replica ->
+                        replica.host() != from.host() && replica.source().hasDiverged())
                 .forEach(replica -> warnings.addAll(replica.source().warnings()));
         return new Group(entry, report(entry, from, missing, isComplete), from.host());
     }

@@ -90,7 +90,8 @@ public final class SurvivorSource implements RestoreSource {
             RecordedStores recorded = new RecordedStores(storage);
             Replica replica =
                     new Replica(node, storageId, RecordedStores.NODE, "", 0, recorded.directory(RecordedStores.NODE));
-            return new SurvivorSource(storage, whole, bootstrapConfig, bootstrapConfig.group(), recorded, replica, stores);
+            return new SurvivorSource(
+                    storage, whole, bootstrapConfig, bootstrapConfig.group(), recorded, replica, stores);
         } catch (Throwable failure) {
             storage.close();
             throw failure;
@@ -108,7 +109,8 @@ public final class SurvivorSource implements RestoreSource {
                 entry.name(),
                 number,
                 catalog.recorded.directory(entry.type()));
-        return new SurvivorSource(part, catalog.whole, catalog.bootstrapConfig, number, catalog.recorded, replica, stores);
+        return new SurvivorSource(
+                part, catalog.whole, catalog.bootstrapConfig, number, catalog.recorded, replica, stores);
     }
 
     /** {@return the bootstrap configuration of a storage that is not open} */

@@ -223,7 +223,8 @@ final class Compactor implements AutoCloseable {
                 files.discard(next);
             }
             boolean isNew = lostReason.isEmpty();
-            lostReason = "files of the database in " + files.directory() + " were deleted, and cannot be written again: "
+            lostReason = "files of the database in " + files.directory()
+                    + " were deleted, and cannot be written again: "
                     + e + ". Check the disk's free space and permissions. Do not stop this member unless another one"
                     + " has its files";
             if (isNew) {
@@ -303,7 +304,8 @@ final class Compactor implements AutoCloseable {
                 checkpoints.checkpoint(); // The switch waits for a running checkpoint, so the next one must be short.
                 started.catchUp();
                 crashPoints.reached("the copy has caught up");
-                old = pauses.await(() -> started.finish(store.database()) ? switchTo(started.target(), started::keep) : null);
+                old = pauses.await(
+                        () -> started.finish(store.database()) ? switchTo(started.target(), started::keep) : null);
             }
             policy.rebuilt(usage, copyBytes, startNanos, System.nanoTime());
             LOG.info(
