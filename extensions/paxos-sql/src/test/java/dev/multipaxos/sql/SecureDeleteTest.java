@@ -133,7 +133,7 @@ class SecureDeleteTest {
     @Test
     void freed_pages_are_overwritten_only_if_the_disk_has_room_for_that() throws Exception {
         Path file = directory.resolve("db");
-        try (Connection connection = Connections.writer(file)) {
+        try (Connection connection = Connections.writer(Files.createFile(file))) {
             Connections.run(connection, "CREATE TABLE t AS SELECT zeroblob(100000) AS v");
             new SecureDelete(() -> 100_000).adjust(connection, file);
             assertThat(Connections.number(connection, "PRAGMA secure_delete")).isEqualTo(2); // FAST
