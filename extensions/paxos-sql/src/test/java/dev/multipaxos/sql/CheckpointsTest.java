@@ -14,7 +14,6 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -221,8 +220,8 @@ class CheckpointsTest {
     }
 
     @Test
-    void connections_that_write_ask_for_a_full_fsync(@TempDir Path directory) throws SQLException {
-        try (Connection connection = Connections.writer(directory.resolve("db"))) {
+    void connections_that_write_ask_for_a_full_fsync(@TempDir Path directory) throws Exception {
+        try (Connection connection = Connections.writer(Files.createFile(directory.resolve("db")))) {
             assertThat(Connections.number(connection, "PRAGMA fullfsync")).isOne();
             assertThat(Connections.number(connection, "PRAGMA checkpoint_fullfsync"))
                     .isOne();
