@@ -197,7 +197,7 @@ final class Diagnosis {
                     "the journal cannot be trimmed: " + (end < 0 ? obstacle : obstacle.substring(0, end)),
                     end < 0 ? "See the log of the " + noun : obstacle.substring(end + 2));
         }
-        if (storage.damaged()) {
+        if (storage.damaged() && !status.log().rebuilding()) {
             add(
                     Reason.STORAGE_DAMAGED,
                     "files of the data directory were lost or corrupted, and no snapshot has replaced them yet",
@@ -227,7 +227,9 @@ final class Diagnosis {
                             + (store == null
                                     ? "Check the disk, because a file was corrupted or removed"
                                     : "Unless you have moved the store away, check its path and the disks")
-                            + ". If every member lacks the data, put the files back or restore a backup");
+                            + ". If every member lacks the data, put the files back or restore a backup. If that is"
+                            + " impossible, or a majority stays in this state while all members run, use `paxos recover`"
+                            + " (docs/guide/recovery.md)");
         }
         if (log.executing().compareTo(EXECUTION_MAX) >= 0) {
             add(

@@ -82,6 +82,9 @@ public final class FileStorage implements DurableStorage {
     /** The time between two checks of the directory. */
     private static final long CHECK_NANOS = 2_000_000_000L;
 
+    /** A periodic check opens at most this many snapshot files, because all writes wait for it. */
+    private static final int SNAPSHOTS_PER_CHECK = 256;
+
     /** A simulated storage has no clock, so it checks the directory once in this many calls of {@link #idle}. */
     private static final int IDLE_CALLS_PER_CHECK = 4;
 
@@ -540,16 +543,20 @@ public final class FileStorage implements DurableStorage {
 
     private void checkFilesIfDue() throws StorageException {
         if (background == null ? System.nanoTime() - checkedNanos >= CHECK_NANOS : idleCalls >= IDLE_CALLS_PER_CHECK) {
-            checkFiles();
+            checkFiles(SNAPSHOTS_PER_CHECK);
         }
     }
 
     @Override
     public void checkFiles() throws StorageException {
+        checkFiles(Integer.MAX_VALUE);
+    }
+
+    private void checkFiles(int snapshotsMax) throws StorageException {
         Journal open = working();
         try {
             restoreLock();
-            opened(directoryCheck).run();
+            opened(directoryCheck).run(snapshotsMax);
         } catch (StorageException e) {
             failure = e;
             throw e;

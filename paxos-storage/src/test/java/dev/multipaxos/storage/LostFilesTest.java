@@ -281,6 +281,7 @@ class LostFilesTest implements DamageListener {
             assertThat(reader.lost).containsExactly(new Lost(1, 1, 1, 0, 0));
 
             storage.checkFiles();
+            storage.checkFiles();
 
             assertThat(damagedUpTo).containsExactly(end);
             assertThat(disk.list()).contains("RESERVE");

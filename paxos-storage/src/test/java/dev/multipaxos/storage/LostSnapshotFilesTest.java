@@ -88,6 +88,22 @@ class LostSnapshotFilesTest {
     }
 
     @Test
+    void a_limited_check_takes_the_files_in_turn_and_finds_all_losses_with_the_first() throws StorageException {
+        List<SnapshotStore.Id> reported = new ArrayList<>();
+        FileSnapshots snapshots = (FileSnapshots) storage.snapshots();
+        snapshots.watch(reported::add);
+        for (int group = 1; group <= 6; group++) {
+            commit(storage, group, 10, content(10, 100));
+        }
+        files().subList(3, 6).forEach(disk::remove);
+
+        snapshots.checkFiles(2);
+        assertThat(reported).isEmpty();
+        snapshots.checkFiles(2);
+        assertThat(reported).hasSize(3);
+    }
+
+    @Test
     void an_unverified_snapshot_is_not_deleted_for_space_if_the_verified_one_is_missing() throws StorageException {
         commit(storage, 1, 10, content(10, BYTES));
         SnapshotStore.Id newer = unverified(20);

@@ -251,6 +251,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
     @Override
     public void onJournalDamaged(long upTo) {
         parts.snapshots().onJournalDamaged(upTo);
+        parts.snapshots().onVotesLost(parts.driver().replica().top());
         parts.backfill().onJournalDamaged();
     }
 

@@ -515,6 +515,17 @@ public final class GroupRuntime<C, R> {
         meters.remove(meter);
     }
 
+    /**
+     * {@return whether the member has yet to fetch lost data} An election decides the slots in which the member has
+     * lost votes, unless a majority has lost them. Without an election, those slots may merely be unused.
+     */
+    public boolean lacksData() {
+        long executed = assembly.apply().executedUpTo();
+        return assembly.snapshots().isRebuilding()
+                || (executed < assembly.snapshots().damagedSlot()
+                        && executed <= assembly.leadership().chosenAtElection());
+    }
+
     /** {@return the node's current status} */
     public NodeStatus status() {
         Leadership.View view = assembly.leadership().view();
@@ -544,7 +555,7 @@ public final class GroupRuntime<C, R> {
                 .executing(why == null ? assembly.loop().executing() : Duration.ZERO)
                 .lag(Duration.ofNanos(lags ? assembly.fitnessReports().lagNanos() : 0))
                 .logTime(Instant.ofEpochMilli(assembly.execution().logTimeMillis()))
-                .rebuilding(why == null && assembly.snapshots().isRebuilding())
+                .rebuilding(why == null && lacksData())
                 .damaged(why == null && assembly.snapshots().isDamaged())
                 .cursors(cursors())
                 .workProblems(workProblems == null ? List.of() : workProblems.describe())

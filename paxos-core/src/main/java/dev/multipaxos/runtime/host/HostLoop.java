@@ -36,8 +36,8 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -92,7 +92,7 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     private final OutOfMemoryGuard guard;
     private final ConditionWaiters conditionWaiters = new ConditionWaiters();
 
-    private final LongAdder replayNanos = new LongAdder();
+    private final ReplayLimiter replayLimiter = new ReplayLimiter();
     private final long tickNanos;
     private final long heartbeatNanos;
     private final long electionNanos;
@@ -262,10 +262,7 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
                                 < HANG_ELECTIONS
                                         * parts.timing().electionTimeout().toNanos());
         isDiskHealthy = peers.canLead() && space.level() == DiskSpace.Level.PLENTY;
-        if (replayNanos.sum() >= Snapshots.REPLAY_NANOS_MAX) { // A restart replays all groups, so their sum counts.
-            replayNanos.reset();
-            groupReconciler.all().forEach(HostedGroup::shortenReplay);
-        }
+        replayLimiter.startIfDue(groupReconciler.all());
         catalog.runChecks();
         NodeLog.setLogContext(null);
         parts.warnings().logIfDue();
@@ -477,20 +474,25 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
         groupReconciler.all().forEach(group -> action.accept(group.sample()));
     }
 
-    /** {@return the apply time of all groups since they were last asked to shorten their replay} */
-    LongAdder replayNanos() {
-        return replayNanos;
+    ReplayLimiter replayLimiter() {
+        return replayLimiter;
     }
 
     @Override
     public boolean hasDamagedGroup() {
-        return groupReconciler.all().stream().anyMatch(HostedGroup::isDamaged);
+        return groupReconciler.all().stream().anyMatch(group -> group.hasSnapshots(Snapshots::isDamaged));
     }
 
     @Override
     public Stream<String> trimObstacles() {
         DiskSpace space = parts.journal().space();
-        return groupReconciler.all().stream().map(group -> group.trimObstacle(space));
+        // A group that waits for the snapshot thread comes last, because another group holds that thread.
+        Map<Boolean, List<HostedGroup<?, ?, ?>>> byQueued = groupReconciler.all().stream()
+                .collect(Collectors.partitioningBy(group -> group.hasSnapshots(Snapshots::isQueued)));
+        return Stream.of(false, true)
+                .flatMap(isQueued -> byQueued.getOrDefault(isQueued, List.of()).stream()
+                        .map(group -> group.trimObstacle(space))
+                        .sorted());
     }
 
     @Override

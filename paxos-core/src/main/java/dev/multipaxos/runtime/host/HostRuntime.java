@@ -40,7 +40,9 @@ import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.runtime.node.NodeRuntime;
 import dev.multipaxos.runtime.node.NodeStart;
 import dev.multipaxos.runtime.node.NodeThreads;
+import dev.multipaxos.runtime.node.RepairBeforeClose;
 import dev.multipaxos.runtime.node.TransportThreadLoop;
+import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.runtime.snapshot.Throttle;
 import dev.multipaxos.runtime.startup.ClusterDiscovery;
 import dev.multipaxos.runtime.startup.Launcher;
@@ -316,13 +318,30 @@ public final class HostRuntime {
      * of them calls this method, a new thread is started to do the waiting.
      */
     public void close() {
+        boolean mayWait = !threads.isJob() && !(sharesThread && loop.isOnThread());
+        if (mayWait && threads.isStarted()) {
+            repairBeforeClose();
+        }
         loop.guard().finish();
         loop.stop(null);
-        if (!threads.isJob() && !(sharesThread && loop.isOnThread())) {
+        if (mayWait) {
             threads.release(threads.awaitEnd(), this::release);
         } else if (!closing.getAndSet(true)) {
             threads.forCallbacks("close").newThread(this::close).start();
         }
+    }
+
+    private void repairBeforeClose() {
+        RepairBeforeClose.await(
+                // The groups have seen the findings only when the turn that delivers them has ended.
+                then -> parts.catalogRuntime()
+                        .fileChecks()
+                        .checkThen(() -> 0, () -> parts.mailbox().add(next -> then.run())),
+                () -> loop.stopReason() == null,
+                () -> parts.storage().writingNanos() > loop.electionNanos(),
+                () -> parts.journal().isDamaged()
+                        || parts.catalogNode().assembly().snapshots().isRepairing()
+                        || groups().stream().anyMatch(group -> group.hasSnapshots(Snapshots::isRepairing)));
     }
 
     private synchronized void release() {

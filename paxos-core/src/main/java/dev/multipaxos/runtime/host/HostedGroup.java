@@ -18,6 +18,7 @@ import dev.multipaxos.runtime.host.workers.WorkerPool;
 import dev.multipaxos.runtime.host.workers.WorkerPools;
 import dev.multipaxos.runtime.loop.GroupBudget;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.runtime.store.LostData;
 import dev.multipaxos.runtime.store.StoreLifecycle;
 import dev.multipaxos.spi.DiskSpace;
@@ -31,6 +32,7 @@ import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
 import dev.multipaxos.wire.peer.Envelope;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.event.Level;
@@ -134,7 +136,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
                 status(),
                 entry,
                 running == null && !isStopped && awaitsData(),
-                now != null && now.node().assembly().snapshots().isRebuilding()
+                now != null && now.node().lacksData()
                         ? LostData.of(now.machine(), now.node().status().log().executedSlot())
                         : "",
                 now != null && now.node().assembly().backfill().isCopying(),
@@ -224,12 +226,10 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         });
     }
 
-    /** Takes a snapshot if that costs at most a tenth of the replay that it saves. */
-    void shortenReplay() {
-        RunningGroup run = running;
-        if (run != null) {
-            run.shortenReplay();
-        }
+    /** {@return the running part of the group; null unless the group runs} */
+    @Nullable
+    RunningGroup runningGroup() {
+        return running;
     }
 
     /** {@return what in this group keeps the journal from being trimmed; empty if nothing} Any thread may call this. */
@@ -240,10 +240,10 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         return obstacle.isEmpty() ? "" : "in group " + PeerText.quoted(entry.name()) + ", " + obstacle;
     }
 
-    /** {@return whether the group has lost data that no snapshot has replaced yet} Any thread may call this. */
-    boolean isDamaged() {
+    /** {@return whether the group is open, and its snapshots meet a condition} Any thread may call this. */
+    boolean hasSnapshots(Predicate<Snapshots> condition) {
         Open<S, C, R> now = open;
-        return now != null && now.node().assembly().snapshots().isDamaged();
+        return now != null && condition.test(now.node().assembly().snapshots());
     }
 
     // ---- lifecycle
@@ -299,7 +299,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         WorkerPools pools = host.workerPools();
         parts.fitnessReports().share(host.catalogNode().assembly().fitnessReports(), Placement::hostOf);
         parts.leaderFitness().reportTo(host.catalogNode().assembly().slowdowns()::onGroupFinding);
-        parts.apply().addApplyNanosTo(loop.replayNanos());
+        parts.apply().addApplyNanosTo(loop.replayLimiter().applyNanos());
         storage = part;
         running = new RunningGroup(
                 loop,

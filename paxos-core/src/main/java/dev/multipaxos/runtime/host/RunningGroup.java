@@ -10,10 +10,13 @@ import dev.multipaxos.runtime.group.GroupAssembly;
 import dev.multipaxos.runtime.host.workers.NodeWork;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.journal.SharedWrites;
+import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,9 +48,9 @@ final class RunningGroup {
     private final TickScheduler.Place place;
     private final GroupView view;
     private final SharedWindow.User links;
+    private final List<Runnable> afterSnapshot = new ArrayList<>();
 
     private boolean isMoving;
-    private @Nullable Runnable afterSnapshot;
     private long applyBytes; // The state machine's backlog, as last reported to the loop.
     private @Nullable SlotPath path; // Null unless the group is steady.
     private boolean watchesDisk;
@@ -87,16 +90,23 @@ final class RunningGroup {
 
     /** Takes a snapshot, and runs {@code then} after the attempt. */
     void takeSnapshot(Runnable then) {
-        afterSnapshot = then;
+        afterSnapshot.add(then);
         parts.snapshots().onDue();
         owner.enqueue();
     }
 
-    /** Implements {@link HostedGroup#shortenReplay}. */
-    void shortenReplay() {
-        if (parts.snapshots().shortenReplay()) {
+    Snapshots snapshots() {
+        return parts.snapshots();
+    }
+
+    /** Implements {@link Snapshots#shortenReplay}. If a snapshot starts, {@code then} runs after the attempt. */
+    boolean shortenReplay(Runnable then) {
+        boolean starts = parts.snapshots().shortenReplay();
+        if (starts) {
+            afterSnapshot.add(then);
             owner.enqueue();
         }
+        return starts;
     }
 
     /** Handles a change to the group's catalog entry. */
@@ -290,16 +300,14 @@ final class RunningGroup {
         work.afterTurn(loop.nowNanos());
         view.update(replica, loop.nowNanos());
         count(hasOnlyApplyWork ? 0 : apply.backlogBytes());
-        if (afterSnapshot != null && !parts.snapshots().isTaking()) {
+        if (!afterSnapshot.isEmpty() && !parts.snapshots().isTaking()) {
             onSnapshotDone();
         }
     }
 
     private void onSnapshotDone() {
-        if (afterSnapshot != null) {
-            loop.afterPush(afterSnapshot);
-            afterSnapshot = null;
-        }
+        afterSnapshot.forEach(loop::afterPush);
+        afterSnapshot.clear();
     }
 
     /** Implements {@link HostedGroup#visit}. */

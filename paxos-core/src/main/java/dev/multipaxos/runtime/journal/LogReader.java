@@ -219,7 +219,9 @@ public final class LogReader implements Job {
             LogPageCollector collector = new LogPageCollector(inspection.journal(), lost, silentAtStartUpTo);
             LogPage page = collector.read(storage, group, inspection.request());
             if (collector.newlyLostUpTo() > lostUpTo) {
-                lostUpTo = collector.newlyLostUpTo();
+                // The report makes the member check its whole retained log, which must not cause further reports.
+                lostUpTo =
+                        Math.max(collector.newlyLostUpTo(), inspection.journal().durablyChosenUpTo());
                 mailbox.add(new CorruptionReporter.JournalDamaged(storage.durablePosition()));
             }
             inspection.receiver().accept(page);

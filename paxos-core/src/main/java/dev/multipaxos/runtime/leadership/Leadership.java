@@ -81,6 +81,8 @@ public final class Leadership implements PendingProposals.Target {
     private boolean leading;
     private Ballot ballot = Ballot.ZERO; // the ballot of the latest known leader
     private Ballot promised = Ballot.ZERO; // lower than that ballot if this node has missed the leader's election
+    private final Ballot promisedAtStart;
+    private volatile long chosenAtElection = -1;
     private volatile View view;
     private final LeadershipTransfers leadershipTransfers;
 
@@ -90,6 +92,7 @@ public final class Leadership implements PendingProposals.Target {
         this.replica = parts.driver().replica();
         this.clock = clock;
         this.view = View.of(replica);
+        this.promisedAtStart = replica.promised();
         this.leadershipTransfers =
                 new LeadershipTransfers(self, parts.driver(), parts.network(), parts.fitness(), this);
     }
@@ -110,6 +113,9 @@ public final class Leadership implements PendingProposals.Target {
         Ballot promisedNow = leads ? current : replica.promised();
         if (known == leader && leads == leading && current.equals(ballot) && promisedNow.equals(promised)) {
             return false;
+        }
+        if (!promisedNow.equals(promised) && !promisedNow.equals(promisedAtStart)) {
+            chosenAtElection = view.chosenUpTo();
         }
         boolean another = known != leader;
         leader = known;
@@ -154,6 +160,11 @@ public final class Leadership implements PendingProposals.Target {
     /** {@return the last published protocol state} Any thread may call this. */
     public View view() {
         return view;
+    }
+
+    /** {@return the end of the chosen prefix before this run's latest promise; -1 if there is none} Any thread. */
+    public long chosenAtElection() {
+        return chosenAtElection;
     }
 
     /** {@return the id of the leader; 0 if none is known} */

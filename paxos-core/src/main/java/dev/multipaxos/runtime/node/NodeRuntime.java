@@ -272,6 +272,7 @@ public final class NodeRuntime<C, R> {
      */
     public void close() {
         if (!threads.isJob() && !loop.isOnThread()) {
+            repairBeforeClose();
             transferBeforeClose();
         }
         guard.finish();
@@ -281,6 +282,17 @@ public final class NodeRuntime<C, R> {
             threads.release(threads.awaitEnd(), this::release);
         } else if (!closing.getAndSet(true)) {
             threads.forCallbacks("close").newThread(this::close).start();
+        }
+    }
+
+    private void repairBeforeClose() {
+        if (threads.isStarted()) {
+            RepairBeforeClose.await(
+                    then -> fileChecks.checkThen(() -> 0, then),
+                    () -> group.stopReason() == null,
+                    () -> journal().writingNanos()
+                            > settings.timing().electionTimeout().toNanos(),
+                    assembly.snapshots()::isRepairing);
         }
     }
 

@@ -22,7 +22,7 @@ public final class NodeThreads {
     private static final Logger LOG = LoggerFactory.getLogger(NodeThreads.class);
 
     /** The maximum total time for which application code can delay the shutdown of a node. */
-    private static final long SHUTDOWN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+    static final long SHUTDOWN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final long POLL_MILLIS = 50;
 
@@ -34,6 +34,7 @@ public final class NodeThreads {
     private final Set<Thread> applications = ConcurrentHashMap.newKeySet(); // threads that run only callbacks
     private final Set<Thread> closing = ConcurrentHashMap.newKeySet(); // threads inside awaitEnd
     private volatile List<Thread> jobs = List.of();
+    private volatile boolean isStarted;
 
     /**
      * Creates an empty set of threads.
@@ -60,6 +61,12 @@ public final class NodeThreads {
             jobs = started;
             throw e;
         }
+        isStarted = true;
+    }
+
+    /** {@return whether all long-running threads have been started} */
+    public boolean isStarted() {
+        return isStarted;
     }
 
     /** {@return a factory for threads that run application callbacks} */

@@ -10,9 +10,20 @@ package dev.multipaxos.runtime.snapshot;
  *     unless records were lost
  * @param damagedUpTo the last slot with lost records; 0 if the lost records belong to no slot, negative if none were
  *     lost
+ * @param restoreNanos how long the restore of the snapshot took; 0 if there is none
  */
 public record InitialSnapshotState(
-        Snapshots.View snapshot, long journalBytes, long trimmedUpTo, long chosenUpTo, long damagedUpTo) {
+        Snapshots.View snapshot,
+        long journalBytes,
+        long trimmedUpTo,
+        long chosenUpTo,
+        long damagedUpTo,
+        long restoreNanos) {
+
+    InitialSnapshotState(
+            Snapshots.View snapshot, long journalBytes, long trimmedUpTo, long chosenUpTo, long damagedUpTo) {
+        this(snapshot, journalBytes, trimmedUpTo, chosenUpTo, damagedUpTo, 0);
+    }
 
     /** {@return whether the journal has lost records} */
     public boolean isDamaged() {

@@ -232,7 +232,7 @@ public final class JournalTrim {
 
     /** Truncates as much of the journal as possible. */
     void trim() {
-        trim(hasRolled);
+        trim(hasRolled || damagedEnd > 0); // A trim also writes the promise again.
     }
 
     private void trim(boolean evenWithoutSlots) {

@@ -26,6 +26,7 @@ final class Repair {
     private final long lostUpTo; // A member's snapshot must reach this slot to cover all lost or trimmed slots.
 
     private boolean due; // Whether a snapshot is needed even if no command was executed since the last snapshot.
+    private long lostVotesUpTo; // Another repair is due when this slot is executed; 0 if there is no such slot.
     private boolean isRetryDue; // Whether the last attempt at an ordinary snapshot has failed.
     private volatile boolean isDamaged; // Whether this run has found a loss that no snapshot has replaced yet.
     private boolean running; // Whether the snapshot in progress is a repair.
@@ -53,7 +54,11 @@ final class Repair {
 
     /** {@return whether data is lost and no snapshot has been started to replace it} */
     boolean isDue() {
-        return due;
+        return due || hasExecutedLostVotes();
+    }
+
+    private boolean hasExecutedLostVotes() {
+        return lostVotesUpTo > 0 && apply.executedUpTo() >= lostVotesUpTo;
     }
 
     /** {@return whether a failed snapshot of any kind will be retried} */
@@ -64,6 +69,16 @@ final class Repair {
     /** {@return whether this run has found a loss that no snapshot has replaced yet} Any thread may call this. */
     boolean isDamaged() {
         return isDamaged;
+    }
+
+    /** {@return whether {@link #isDamaged} holds, and the state for the repair is in memory} Any thread. */
+    boolean isRepairing() {
+        return isDamaged && apply.executedUpTo() >= Math.max(chosenUpTo, damagedSlot);
+    }
+
+    /** {@return the last slot whose records were found lost at startup} */
+    long damagedSlot() {
+        return damagedSlot;
     }
 
     /** {@return whether the pause after a failure is not over} */
@@ -96,10 +111,11 @@ final class Repair {
         }
         if (taking || isRebuilding()) {
             return false;
-        } else if (!due || apply.executedUpTo() < damagedSlot) {
+        } else if (!isDue() || apply.executedUpTo() < damagedSlot) {
             return isRetryDue;
         }
         due = false;
+        lostVotesUpTo = hasExecutedLostVotes() ? 0 : lostVotesUpTo;
         repairedSlot = apply.executedUpTo();
         begin();
         return true;
@@ -124,7 +140,7 @@ final class Repair {
             failures = 0;
             pause = 0;
         }
-        isDamaged &= due || !running;
+        isDamaged &= due || !running || lostVotesUpTo > 0;
         isRetryDue = false;
         running = false;
     }
@@ -149,7 +165,7 @@ final class Repair {
     /** Records that a member's snapshot was restored. No repair is needed if that snapshot covers all lost slots. */
     void installed(long slot) {
         due &= slot < lostUpTo;
-        isDamaged &= due || running;
+        isDamaged &= due || running || lostVotesUpTo > 0;
     }
 
     /**
@@ -166,6 +182,14 @@ final class Repair {
             isDamaged = true;
         }
         return helps;
+    }
+
+    /** Makes the repair last until a snapshot covers this slot, in which the journal may have lost a vote. */
+    void onVotesLost(long upTo) {
+        if (upTo > Math.max(0, repairedSlot)) {
+            lostVotesUpTo = upTo;
+            isDamaged = true;
+        }
     }
 
     /**

@@ -60,10 +60,11 @@ public final class Snapshots {
     public static final long REPLAY_NANOS_MAX = 5_000_000_000L;
 
     /** A snapshot that only shortens the replay waits until the replay takes this many times as long as a snapshot. */
-    private static final int APPLY_PER_SNAPSHOT = 10;
+    public static final int APPLY_PER_SNAPSHOT = 10;
 
     private final Retention retention;
     private final boolean isAutomatic; // Whether the process takes snapshots by itself.
+    private final long restoreNanos;
     private final OverdueTrim overdue;
     private final Applier apply;
     private final SnapshotJob job;
@@ -124,6 +125,7 @@ public final class Snapshots {
         this.notifier = notifier;
         View found = initialSnapshotState.snapshot();
         this.view = found;
+        this.restoreNanos = initialSnapshotState.restoreNanos();
         this.isPartial = found.unreadBytes() > 0;
         boolean isNeeded = journal.installedAtStart() >= found.slot();
         trim.begin(isPartial ? job.resolveUnverified(isNeeded, initialSnapshotState.trimmedUpTo()) : found.slot());
@@ -167,19 +169,26 @@ public final class Snapshots {
     }
 
     /** {@return how long the slots since the last attempt took to execute} */
-    private long replayNanos() {
+    public long replayNanos() {
         return apply.applyNanos() - startApplyNanos;
+    }
+
+    /** {@return how long the last snapshot took; before the first one, how long the restore took; else 0} */
+    public long costNanos() {
+        long measured = apply.captureNanos() + (apply.isDurable() ? 0 : job.writeNanos());
+        return measured > 0 ? measured : restoreNanos;
     }
 
     /**
      * Starts a snapshot because a restart would replay for too long, unless snapshots would then take more than a tenth
-     * of the apply time. For a state machine with a store, the snapshot is a flush.
+     * of the apply time. For a state machine with a store, the snapshot is a flush. No snapshot is written for a
+     * {@code restore} that is known to be faulty, because the next start would fail on it.
      *
      * @return whether a snapshot was started
      */
     public boolean shortenReplay() {
-        long costNanos = apply.captureNanos() + (apply.isDurable() ? 0 : job.writeNanos());
-        boolean starts = replayNanos() > APPLY_PER_SNAPSHOT * costNanos
+        boolean starts = replayNanos() > APPLY_PER_SNAPSHOT * costNanos()
+                && (apply.isDurable() || !distrustsRestore)
                 && !taking
                 && !apply.isWitness()
                 && !repair.isRebuilding();
@@ -343,9 +352,24 @@ public final class Snapshots {
         return repair.isRebuilding();
     }
 
+    /** {@return the last slot whose records were found lost at startup} Any thread may call this. */
+    public long damagedSlot() {
+        return repair.damagedSlot();
+    }
+
     /** {@return the value of {@link dev.multipaxos.NodeStatus.Storage#damaged}} Any thread may call this. */
     public boolean isDamaged() {
         return repair.isDamaged();
+    }
+
+    /** {@return whether the member has lost data that it can still write from memory} Any thread may call this. */
+    public boolean isRepairing() {
+        return repair.isRepairing();
+    }
+
+    /** {@return whether a captured state waits for a thread that writes it} Any thread may call this. */
+    public boolean isQueued() {
+        return job.hasWork();
     }
 
     /**
@@ -369,6 +393,11 @@ public final class Snapshots {
         if (repair.onJournalDamaged(upTo)) {
             snapshotVerification.end();
         }
+    }
+
+    /** Handles the loss of votes up to a slot. The first repair does not cover the slots that are not yet executed. */
+    public void onVotesLost(long upTo) {
+        repair.onVotesLost(upTo);
     }
 
     /** Handles the loss of the snapshot of this slot. An unverified snapshot is replaced, and its fallback is kept. */
@@ -415,7 +444,10 @@ public final class Snapshots {
 
     private void begin() {
         overdue.expect(apply.executedUpTo(), journal.position());
-        if (apply.isWitness()) {
+        if (apply.isWitness() && repair.isRunning() && apply.executedUpTo() <= availableSlot()) {
+            onUnchanged(view.slot()); // No member has a later snapshot to send.
+            return;
+        } else if (apply.isWitness()) {
             awaitsMemberSnapshot = true;
             return;
         }

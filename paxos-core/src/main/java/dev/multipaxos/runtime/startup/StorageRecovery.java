@@ -105,7 +105,9 @@ public final class StorageRecovery {
         StoreCheck store = new StoreCheck(settings, initialBootstrap, opened.storageId(), execution, stored);
         execution.identity().bindTo(opened.storageId(), initialBootstrap.cluster());
         importPending = store.importsData();
+        long beforeNanos = time.nanoTime();
         StateAtStart begin = restore(importPending ? store.slot() : stored, trimmedUpTo);
+        long restoreNanos = begin.snapshot().slot() == 0 ? 0 : time.nanoTime() - beforeNanos;
         Replay replay =
                 new Replay(begin.slot(), trimmedUpTo, execution.members().now(), this::execute);
         BootstrapConfig.Origin origin = initialBootstrap.record().origin();
@@ -179,7 +181,8 @@ public final class StorageRecovery {
                 journal.bytes(),
                 trimmedUpTo,
                 Math.max(trimmedUpTo, durable.base()),
-                journal.damagedUpTo());
+                journal.damagedUpTo(),
+                restoreNanos);
         return new RecoveredState(
                 identity, durable, replay.lost(), journalMetadata, initialSnapshotState, journal.isConfirmed());
     }

@@ -5,6 +5,7 @@ import static dev.multipaxos.runtime.snapshot.SnapshottingNode.RETENTION;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Retention;
+import dev.multipaxos.spi.SnapshotStore;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -52,5 +53,30 @@ class ReplayTimeTest {
         SnapshottingNode node = node(RETENTION.withSnapshotEveryBytes(0));
         executeUpTo(node, 20);
         assertThat(node.taken).isEmpty();
+    }
+
+    @Test
+    void the_restore_at_startup_is_the_first_estimate_of_a_snapshot() throws Exception {
+        InitialSnapshotState restored =
+                new InitialSnapshotState(new Snapshots.View(1, 77), 0, 1, 1, -1, 2_000_000_000L);
+        SnapshottingNode node = new SnapshottingNode(new SnapshotsInMemory(), RETENTION, restored);
+        node.slotTime = Duration.ofSeconds(1);
+        executeUpTo(node, 25);
+        assertThat(node.taken).containsExactly(22L);
+    }
+
+    @Test
+    void no_snapshot_is_taken_for_a_restore_that_has_failed() throws Exception {
+        SnapshotsInMemory store = new SnapshotsInMemory();
+        try (SnapshotStore.Writer writer = store.createOnTrial(1, 1)) {
+            store.dismiss(writer.commit(), true);
+        }
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
+        node.slotTime = Duration.ofSeconds(1);
+        executeUpTo(node, 20);
+        assertThat(node.taken).isEmpty();
+
+        node.grow(RETENTION.snapshotEveryBytes());
+        assertThat(node.taken).containsExactly(20L);
     }
 }

@@ -81,6 +81,7 @@ public final class FileSnapshots implements SnapshotStore {
     private final Set<SnapshotWriter> writers = new LinkedHashSet<>();
     private final Set<SnapshotReader> readers = new LinkedHashSet<>();
     private Consumer<Id> watcher = id -> {};
+    private int lastChecked; // The index in all.
     private boolean closed;
 
     /**
@@ -554,17 +555,28 @@ public final class FileSnapshots implements SnapshotStore {
         watcher = lost;
     }
 
+    /** Works like {@link #checkFiles(int)} for all files. */
+    public void checkFiles() {
+        checkFiles(Integer.MAX_VALUE);
+    }
+
     /**
      * Compares the size of each snapshot's file with the expected size, without reading the file. A snapshot that was
      * usable, and is now missing or known to be corrupt, is reported to the watcher once.
+     *
+     * @param filesMax how many files to check, unless one of them is lost. The next call continues after them
      */
-    public synchronized void checkFiles() {
-        for (Stored stored : all) {
+    public synchronized void checkFiles(int filesMax) {
+        int count = Math.min(filesMax, all.size());
+        for (int i = 0; i < count; i++) {
+            lastChecked = (lastChecked + 1) % all.size();
+            Stored stored = all.get(lastChecked);
             Id id = stored.id;
             boolean isUnchecked = !closed && isInUse(stored) && !stored.isReported;
             if (id != null && isUnchecked && identify(stored) == null && stored.problem != null) {
                 stored.isReported = true;
                 watcher.accept(id);
+                count = all.size();
             }
         }
     }

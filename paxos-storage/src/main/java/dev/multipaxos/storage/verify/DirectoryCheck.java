@@ -10,7 +10,9 @@ import dev.multipaxos.storage.format.SlotIndex;
 import dev.multipaxos.storage.journal.Journal;
 import dev.multipaxos.storage.snapshot.FileSnapshots;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,8 +31,8 @@ public final class DirectoryCheck {
     private final SegmentPreallocator spares;
     private final FileSnapshots snapshots;
     private final @Nullable DamageListener listener;
+    private final Set<Segment> reported = new HashSet<>();
     private List<SnapshotStore.Id> knownSnapshots;
-    private long checksSinceLoss;
 
     public DirectoryCheck(
             StorageDirectory directory,
@@ -51,9 +53,10 @@ public final class DirectoryCheck {
     /**
      * Runs one check.
      *
+     * @param snapshotsMax how many intact snapshot files to examine at most
      * @throws IOException if a repair fails. A file that cannot be examined is left to the next check
      */
-    public void run() throws IOException {
+    public void run(int snapshotsMax) throws IOException {
         List<Segment> segments = index.segments();
         spares.dropLostSpares();
         try {
@@ -68,7 +71,7 @@ public final class DirectoryCheck {
             journal.roll();
         }
         reportLost(index.segments());
-        snapshots.checkFiles();
+        snapshots.checkFiles(snapshotsMax);
         List<SnapshotStore.Id> now = snapshots.whole();
         if (!now.equals(knownSnapshots) && directory.manifest().durable() < journal.durable()) {
             journal.recordBounds(); // The records that a snapshot covers can then be lost without harm.
@@ -86,7 +89,6 @@ public final class DirectoryCheck {
                                 + " Make sure that no other program changes this directory",
                         directory.disk().describe(segment.name));
                 segment.isLost = true;
-                checksSinceLoss = 0;
             }
         }
     }
@@ -97,20 +99,17 @@ public final class DirectoryCheck {
         }
     }
 
-    /**
-     * Reports the newest lost segment. The report is repeated, because the first snapshot may not cover the segment's
-     * last votes. The pauses double, because each report costs a snapshot, and the log may be retained for long.
-     */
+    /** Reports the newest of the lost segments that have not been reported yet. */
     private void reportLost(List<Segment> segments) {
-        if (listener == null || Long.bitCount(++checksSinceLoss) > 1) {
-            return;
-        }
+        boolean isNewest = true;
         for (int i = segments.size() - 2; i >= 0; i--) {
-            if (segments.get(i).isLost) {
-                String file = directory.disk().describe(segments.get(i).name);
+            Segment segment = segments.get(i);
+            if (listener != null && segment.isLost && reported.add(segment) && isNewest) {
+                isNewest = false;
+                String file = directory.disk().describe(segment.name);
                 listener.journalDamaged(file, segments.get(i + 1).header.logicalStart());
-                return;
             }
         }
+        reported.retainAll(segments);
     }
 }

@@ -5,9 +5,12 @@ import static dev.multipaxos.fixtures.Cluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Codec;
+import dev.multipaxos.GroupType;
 import dev.multipaxos.Membership;
 import dev.multipaxos.NodeHealth;
+import dev.multipaxos.PaxosHost;
 import dev.multipaxos.PaxosNode;
+import dev.multipaxos.Retention;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.storage.FileStorage;
@@ -21,16 +24,18 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests what a running member reports between the loss of its journal and the snapshot that replaces it. */
+/** Tests what a running member reports and does between the loss of its journal and the snapshot that replaces it. */
 @Timeout(60)
 class LostFileHealthTest {
     private final List<PaxosNode<String, Long>> nodes = new ArrayList<>();
     private final CompletableFuture<Boolean> maySnapshot = new CompletableFuture<>();
+    private final AtomicBoolean isWriting = new AtomicBoolean();
 
     private final class Counter implements StateMachine<String, Long> {
         private long count;
@@ -44,6 +49,7 @@ class LostFileHealthTest {
         public Snapshot snapshot() {
             long captured = count;
             return out -> {
+                isWriting.set(true);
                 maySnapshot.join();
                 new DataOutputStream(out).writeLong(captured);
             };
@@ -61,6 +67,14 @@ class LostFileHealthTest {
         nodes.forEach(PaxosNode::close);
     }
 
+    private static void deleteJournal(Path directory) throws IOException {
+        try (DirectoryStream<Path> segments = Files.newDirectoryStream(directory, "*.log")) {
+            for (Path segment : segments) {
+                Files.delete(segment);
+            }
+        }
+    }
+
     @Test
     void a_member_is_not_safe_to_stop_until_it_has_replaced_a_deleted_journal(@TempDir Path data) throws IOException {
         LocalNetwork network = new LocalNetwork(1);
@@ -75,16 +89,83 @@ class LostFileHealthTest {
         damaged.propose("x").join();
         await(() -> nodes.get(0).checkStopSafety(LONG).join().isSafe());
 
-        try (DirectoryStream<Path> segments = Files.newDirectoryStream(data.resolve("n3"), "*.log")) {
-            for (Path segment : segments) {
-                Files.delete(segment);
-            }
-        }
+        deleteJournal(data.resolve("n3"));
 
         assertThat(nodes.get(0).checkStopSafety(LONG).join().unsafe().get(3)).contains("lost files");
         assertThat(damaged.status().health().has(NodeHealth.Reason.STORAGE_DAMAGED))
                 .isTrue();
         maySnapshot.complete(true);
         await(() -> damaged.checkStopSafety(LONG).join().isSafe());
+    }
+
+    private PaxosNode<String, Long> startAlone(Path data) {
+        return PaxosNode.builder(new Counter(), Codec.utf8(), Codec.int64())
+                .member(1, Membership.of("1=local:1"))
+                .transport(new LocalNetwork(1).transport(1))
+                .storage(FileStorage.at(data).withSegmentBytes(64 << 10))
+                .start();
+    }
+
+    @Test
+    void a_closing_node_first_replaces_a_deleted_journal(@TempDir Path data) throws IOException {
+        maySnapshot.complete(true);
+        for (long run = 1; run <= 3; run++) {
+            try (PaxosNode<String, Long> node = startAlone(data)) {
+                assertThat(node.propose("x").join()).isEqualTo(run);
+                deleteJournal(data);
+            }
+        }
+    }
+
+    private static PaxosHost startHost(Path data, GroupType<Counter, String, Long> type, long snapshotEveryBytes) {
+        return PaxosHost.builder()
+                .member(1, Membership.of("1=local:1"))
+                .types(type)
+                .retention(Retention.defaults()
+                        .withSnapshotEveryBytes(snapshotEveryBytes)
+                        .withKeepBytes(0))
+                .transport(new LocalNetwork(1).transport(1))
+                .storage(FileStorage.at(data).withSegmentBytes(64 << 10))
+                .start();
+    }
+
+    @Test
+    void a_closing_host_first_replaces_a_deleted_journal(@TempDir Path data) throws IOException {
+        maySnapshot.complete(true);
+        GroupType<Counter, String, Long> type =
+                GroupType.of("counter", name -> new Counter(), Codec.utf8(), Codec.int64());
+        for (long run = 1; run <= 3; run++) {
+            try (PaxosHost host = startHost(data, type, 1 << 20)) {
+                for (String name : List.of("a", "b", "c")) {
+                    if (run == 1) {
+                        host.create(type, name).join();
+                    }
+                    assertThat(host.group(type, name).propose("x").join()).isEqualTo(run);
+                }
+                deleteJournal(data);
+            }
+        }
+    }
+
+    @Test
+    void a_host_names_the_group_whose_snapshot_hangs_and_not_one_that_waits_for_it(@TempDir Path data) {
+        GroupType<Counter, String, Long> type =
+                GroupType.of("counter", name -> new Counter(), Codec.utf8(), Codec.int64());
+        try (PaxosHost host = startHost(data, type, 64 << 10)) {
+            try {
+                host.create(type, "a").join();
+                host.create(type, "b").join();
+                String command = "x".repeat(16 << 10);
+                while (!isWriting.get()) {
+                    host.group(type, "b").propose(command).join();
+                }
+                while (!host.status().health().toString().contains("1 more in other groups")) {
+                    host.group(type, "a").propose(command).join();
+                }
+                assertThat(host.status().health().toString()).contains("in group \"b\"");
+            } finally {
+                maySnapshot.complete(true);
+            }
+        }
     }
 }

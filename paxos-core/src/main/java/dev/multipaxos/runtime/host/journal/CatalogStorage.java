@@ -66,8 +66,9 @@ final class CatalogStorage extends ForwardingStorage {
         super.watch(new DamageListener() {
             @Override
             public void journalDamaged(String where, long upTo) {
-                journal.damagedWhileRunning(upTo);
                 catalog.journalDamaged(where, upTo);
+                journal.parts().values().forEach(part -> part.journalDamaged(where, upTo));
+                journal.damagedWhileRunning(upTo);
             }
 
             @Override

@@ -457,6 +457,19 @@ public final class GroupStorage implements DurableStorage {
         listener = by;
     }
 
+    /** Lets the node repair its log, unless a snapshot covers all of it. */
+    void journalDamaged(String where, long upTo) {
+        DamageListener by = listener;
+        if (by != null && hasLog()) {
+            by.journalDamaged(where, upTo);
+        }
+    }
+
+    /** {@return whether the group needs the records of some slots} */
+    synchronized boolean hasLog() {
+        return top > obsoleteUpTo;
+    }
+
     void snapshotDamaged(SnapshotStore.Id id) {
         DamageListener by = listener;
         if (by != null) {

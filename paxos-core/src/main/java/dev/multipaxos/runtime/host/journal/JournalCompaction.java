@@ -38,8 +38,8 @@ final class JournalCompaction {
     private static final int RESTATED_BYTES = 512;
 
     /**
-     * The interval between compactions while disk space is low or the journal is corrupt. While space is low, this is
-     * also the longest time that a compaction waits for a snapshot.
+     * The interval between compactions while disk space is low. This is then also the longest time that a compaction
+     * waits for a snapshot.
      */
     private static final long URGENT_NANOS = 10_000_000_000L;
 
@@ -52,6 +52,7 @@ final class JournalCompaction {
     private final List<GroupTrim> trims = new ArrayList<>();
     private @Nullable LogRelocation copy;
     private boolean isInProgress;
+    private boolean isRepair; // The journal has lost data, so even a short log needs a snapshot.
     private boolean hasTimedOut; // Snapshot requests have timed out, so this compaction waits for no more snapshots.
     private boolean wasSpaceLow; // Whether disk space was low when the last compaction began.
     private long startPosition;
@@ -142,14 +143,15 @@ final class JournalCompaction {
     }
 
     private void beginIfDue(long nowNanos) throws StorageException {
-        long urgent = 0;
+        long urgent = journal.takeDamage();
+        isRepair = urgent > 0;
         if (nowNanos - requestedNanos >= URGENT_NANOS) {
             // While space stays low, wait until the journal has grown by more than the last compaction rewrote, or
             // a late snapshot has released a log. Compacting sooner would only fill the disk.
             wasSpaceLow &= isSpaceLow();
             boolean hasGrown = journal.position() - endedPosition > repeatedBytes + STEP_BYTES;
             boolean mayMakeRoom = isSpaceLow() && (!wasSpaceLow || hasGrown || journal.hasNewObsolete());
-            urgent = mayMakeRoom ? journal.position() : journal.takeDamage();
+            urgent = mayMakeRoom ? journal.position() : urgent;
         }
         if (journal.takeRolled()) { // A key rotation is finishing, so no older segment may remain.
             journal.sync();
@@ -170,7 +172,7 @@ final class JournalCompaction {
 
     private void visit(GroupStorage part, long nowNanos) {
         GroupStorage.Owner owner = part.owner();
-        if (owner == null || !part.wantsSnapshot()) {
+        if (owner == null || !(isRepair ? part.hasLog() : part.wantsSnapshot())) {
             ready.add(part);
             return;
         }
@@ -219,7 +221,7 @@ final class JournalCompaction {
         trims.forEach(trim -> journal.part(trim.group()).trimmed(trim.upTo()));
         journal.setNewObsolete(journal.parts().values().stream().anyMatch(GroupStorage::hasUntrimmed));
         trims.clear();
-        journal.compacted(startPosition);
+        journal.compacted();
         isInProgress = false;
         endedPosition = journal.position();
         requestedNanos = nowNanos;

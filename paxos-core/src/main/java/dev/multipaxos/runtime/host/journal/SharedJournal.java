@@ -43,7 +43,6 @@ public final class SharedJournal {
     private final Queue<StorageTask> storageTasks = new ConcurrentLinkedQueue<>();
     private final Object reading = new Object();
     private final AtomicLong damagedUpTo = new AtomicLong();
-    private final AtomicLong unrepairedUpTo = new AtomicLong();
     private final List<Runnable> awaiting = new ArrayList<>(); // Actions that wait for the next fsync.
     private DurableStorage.@Nullable Identity identity;
     private @Nullable Meters meters;
@@ -53,6 +52,7 @@ public final class SharedJournal {
     private volatile boolean hasNewObsolete; // Whether a group has released slots since the last compaction ended.
     private volatile long position;
     private volatile boolean isBackedUp;
+    private volatile boolean isDamaged; // Changed under this object's lock.
     private final Retention retention;
     private final BackupLeases leases = new BackupLeases();
     private volatile long appendableBytes = Long.MAX_VALUE; // Limited only while the disk is full.
@@ -227,19 +227,19 @@ public final class SharedJournal {
     }
 
     /** Records a loss that was found while the host is running. Any thread may call this. */
-    void damagedWhileRunning(long upTo) {
-        unrepairedUpTo.accumulateAndGet(upTo, Math::max);
+    synchronized void damagedWhileRunning(long upTo) {
+        isDamaged = true;
         damaged(upTo);
     }
 
-    /** Records that a compaction has replaced the journal below a position. */
-    void compacted(long below) {
-        unrepairedUpTo.updateAndGet(upTo -> upTo <= below ? 0 : upTo);
+    /** Records that a compaction has ended. It has repaired the losses that were found before it began. */
+    synchronized void compacted() {
+        isDamaged &= damagedUpTo.get() > 0;
     }
 
     /** {@return whether this run has found a loss that no compaction has replaced yet} Any thread may call this. */
     public boolean isDamaged() {
-        return unrepairedUpTo.get() > 0;
+        return isDamaged;
     }
 
     /**

@@ -50,7 +50,7 @@ public final class HostMonitor {
         /** {@return the problems of the work that this host does for its own groups} */
         List<String> upkeepProblems();
 
-        /** {@return for each group, what keeps the journal from being trimmed; empty if nothing does} */
+        /** {@return for each group, what keeps the journal from being trimmed, or empty; the likely cause first} */
         Stream<String> trimObstacles();
 
         /** {@return whether a group has lost data that no snapshot has replaced yet} */
@@ -142,8 +142,11 @@ public final class HostMonitor {
     /** Returns one obstacle, so that the size of a status does not depend on the number of groups. */
     private String trimObstacle() {
         String ofCatalog = catalog.trimObstacle(journal.position(), journal.space());
-        List<String> all = Stream.of(Stream.of(ofCatalog), source.trimObstacles(), journal.trimObstacles())
-                .flatMap(some -> some.filter(obstacle -> !obstacle.isEmpty()).sorted())
+        List<String> all = Stream.of(
+                        Stream.of(ofCatalog),
+                        source.trimObstacles(),
+                        journal.trimObstacles().sorted())
+                .flatMap(some -> some.filter(obstacle -> !obstacle.isEmpty()))
                 .toList();
         return all.isEmpty()
                 ? ""

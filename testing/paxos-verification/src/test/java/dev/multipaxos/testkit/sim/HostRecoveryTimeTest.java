@@ -47,6 +47,23 @@ class HostRecoveryTimeTest {
     }
 
     @Test
+    void the_first_snapshots_of_many_groups_take_a_tenth_of_the_apply_time() {
+        world.retention = Retention.defaults();
+        world.bootstrap(3);
+        List<String> names = world.createMany(26);
+        for (String name : names) {
+            world.host(1).ledger(name).whileApplying = () -> world.spend(Duration.ofMillis(100));
+            world.host(1).ledger(name).whileWriting = () -> world.spend(Duration.ofMillis(110));
+        }
+        for (int round = 1; round <= 2; round++) {
+            names.forEach(name -> world.await(world.propose(1, name)));
+        }
+        world.pass(Duration.ofSeconds(5));
+
+        assertThat(names).filteredOn(name -> snapshotSlot(1, name) > 0).hasSize(5);
+    }
+
+    @Test
     void a_replica_skips_a_short_log_that_would_take_long_to_apply() {
         world.retention = Retention.defaults();
         world.bootstrap(3);

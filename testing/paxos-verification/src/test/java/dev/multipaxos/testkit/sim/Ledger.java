@@ -60,6 +60,7 @@ class Ledger extends GroupMachine implements StateMachine<Long, Long> {
 
     boolean writesTooLittle;
     Runnable whileApplying = () -> {};
+    Runnable whileWriting = () -> {};
 
     private final HostInvariantChecker witness;
     private final boolean isLarge;
@@ -91,6 +92,7 @@ class Ledger extends GroupMachine implements StateMachine<Long, Long> {
         List<Long> state = writesTooLittle ? List.of() : List.of((long) group, count, hash, timerMillis);
         int padding = isLarge && count >= LARGE_FROM ? LARGE_BYTES : 0;
         return out -> {
+            whileWriting.run();
             DataOutputStream data = new DataOutputStream(out);
             for (long number : state) {
                 data.writeLong(number);

@@ -16,6 +16,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -133,6 +135,52 @@ class RetainedLogTest {
         runLowOnSpace(1);
 
         assertThat(readAll(2)).isEqualTo(before);
+    }
+
+    private void deleteJournal(int index) throws Exception {
+        SimulatedDisk disk = nodes.get(index).config.disk();
+        for (String name : disk.list()) {
+            if (name.startsWith("journal-") && name.endsWith(".log")) {
+                disk.delete(name);
+            }
+        }
+    }
+
+    /** {@return how often a member that is idle for a while has started to copy the log} */
+    private int countCopies(int index) {
+        AtomicInteger copies = new AtomicInteger();
+        AtomicBoolean wasCopying = new AtomicBoolean();
+        cluster.within(Duration.ofSeconds(10), () -> {
+            nodes.forEach(AutomaticProcess::idle);
+            boolean isCopying = group(index).assembly().backfill().isCopying();
+            copies.addAndGet(!wasCopying.getAndSet(isCopying) && isCopying ? 1 : 0);
+            return false;
+        });
+        return copies.get();
+    }
+
+    @Test
+    void a_running_member_copies_a_deleted_log_once() throws Exception {
+        deleteJournal(2);
+
+        assertThat(countCopies(2)).isOne();
+        assertThat(nodes.get(2).isReady()).isTrue();
+        runLowOnSpace(0);
+        runLowOnSpace(1);
+        assertThat(readAll(2)).isEqualTo(before);
+    }
+
+    @Test
+    void members_become_ready_and_restart_if_the_log_is_deleted_on_all_of_them() throws Exception {
+        for (int index = 0; index < 3; index++) {
+            deleteJournal(index);
+        }
+
+        assertThat(countCopies(2)).isOne();
+        assertThat(nodes).allMatch(AutomaticProcess::isReady);
+        List.of(0, 1, 2).forEach(this::restart);
+        cluster.awaitWhole(nodes);
+        write(1);
     }
 
     /** Changes a byte in the first large record of a segment. */
