@@ -8,6 +8,7 @@ import dev.multipaxos.core.Record;
 import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.wire.peer.LogPage;
 import dev.multipaxos.wire.peer.LogRequest;
@@ -47,6 +48,9 @@ class LogReaderTest {
                     }
                     case "durablePosition" -> {
                         return 0L;
+                    }
+                    case "space" -> {
+                        return DiskSpace.PLENTY;
                     }
                     default -> throw new UnsupportedOperationException(method.getName());
                 }
@@ -139,6 +143,20 @@ class LogReaderTest {
         assertThat(mailAfterRead(reader)).containsExactly(new CorruptionReporter.JournalDamaged(0));
         assertThat(mailAfterRead(reader)).isEmpty();
         assertThat(mailAfterRead(reader(SlotRanges.EMPTY.with(5, 6), 0))).isEmpty();
+    }
+
+    @Test
+    void a_lost_log_that_is_read_page_by_page_is_reported_once() throws IOException {
+        JournalMetadata metadata = new JournalMetadata();
+        metadata.note(new Record.ChosenUpTo(9));
+        JournalWriter writer = new JournalWriter(storage, 1, metadata, mailbox);
+        LogReader reader = reader(SlotRanges.EMPTY, 0);
+        for (long slot : List.of(1L, 4L, 7L)) {
+            journal.add(visitor -> visitor.damaged(1, slot, slot + 2, 0, 0));
+            reader.inspect(writer, new LogRequest(slot, slot + 2, 1_000), page -> {});
+            assertThat(reader.serveNext()).isTrue();
+        }
+        assertThat(mailbox.drain()).hasSize(1);
     }
 
     private List<Object> mailAfterRead(LogReader reader) throws IOException {
