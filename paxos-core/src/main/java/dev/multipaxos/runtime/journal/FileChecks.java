@@ -48,6 +48,7 @@ public final class FileChecks {
         waiting.add(action);
         journal.addSlowTask(() -> {
             storage.checkFiles();
+            journal.writer().pollSpace(); // Frequent checks keep the journal from becoming idle, which also polls.
             mailbox.add(loop -> waiting.remove(0).run());
         });
         journal.flush();

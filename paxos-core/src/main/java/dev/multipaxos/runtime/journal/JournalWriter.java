@@ -332,7 +332,7 @@ public final class JournalWriter {
         pollSpace();
     }
 
-    private void pollSpace() {
+    void pollSpace() {
         DiskSpace found = storage.space();
         boolean another = found.level() != space.level();
         appendableBytes = found.isFull() ? storage.appendableBytes() : 0;

@@ -24,6 +24,7 @@ final class LeakCheckExclusions {
             core.Recovery complete covered reportedSlots top unknown
             runtime.group.EventLoop reportedExecuted
             runtime.loop.ApplyStallDetector executed
+            runtime.leadership.Leadership chosenAtElection
             runtime.execution.Applier executed installed readsUpTo
             runtime.execution.ExecutedHistory *
             runtime.execution.StateIdentity encodedMetadata
@@ -42,7 +43,7 @@ final class LeakCheckExclusions {
             storage.format.SlotIndex *
             storage.format.BoundsTracker groups starts
             storage.FileStorage idleCalls
-            storage.verify.DirectoryCheck checksSinceLoss knownSnapshots
+            storage.verify.DirectoryCheck knownSnapshots reported
             storage.journal.JournalReader skipped
             storage.journal.Trimmer keepBytes
             # threads, sizes, and resources that are kept for reuse
@@ -71,7 +72,7 @@ final class LeakCheckExclusions {
             runtime.calls.ClientOutcomes lastSession spares
             runtime.node.NodeServiceLink initialCommandBytesMax
             storage.journal.Batch chunks
-            storage.snapshot.FileSnapshots all
+            storage.snapshot.FileSnapshots all lastChecked
             storage.snapshot.FileSnapshots$Stored fileBytes
             storage.journal.JournalReader files
             storage.directory.DiskReserve size
