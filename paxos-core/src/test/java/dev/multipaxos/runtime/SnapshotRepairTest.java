@@ -77,7 +77,7 @@ class SnapshotRepairTest {
      * The initial state of a node that has lost its snapshot. The node has trimmed its log up to slot 10, and must
      * execute up to slot 12 again.
      */
-    private static final InitialSnapshotState PAST = new InitialSnapshotState(Snapshots.View.NONE, 0, 10, 12, -1);
+    private static final InitialSnapshotState PAST = new InitialSnapshotState(Snapshots.View.NONE, 0, 10, 12, -1, 0);
 
     private static final Retention ON_DEMAND = Retention.defaults().withSnapshotEveryBytes(0);
 

@@ -20,11 +20,6 @@ public record InitialSnapshotState(
         long damagedUpTo,
         long restoreNanos) {
 
-    InitialSnapshotState(
-            Snapshots.View snapshot, long journalBytes, long trimmedUpTo, long chosenUpTo, long damagedUpTo) {
-        this(snapshot, journalBytes, trimmedUpTo, chosenUpTo, damagedUpTo, 0);
-    }
-
     /** {@return whether the journal has lost records} */
     public boolean isDamaged() {
         return damagedUpTo >= 0;

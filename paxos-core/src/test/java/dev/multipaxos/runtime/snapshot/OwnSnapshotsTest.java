@@ -29,7 +29,7 @@ class OwnSnapshotsTest {
     void a_snapshot_is_taken_after_each_interval_of_journal_growth_including_growth_before_a_restart()
             throws Exception {
         SnapshottingNode node =
-                new SnapshottingNode(store, NO_TRIAL, new InitialSnapshotState(Snapshots.View.NONE, 400, 0, 0, -1));
+                new SnapshottingNode(store, NO_TRIAL, new InitialSnapshotState(Snapshots.View.NONE, 400, 0, 0, -1, 0));
         node.executeUpTo(5);
         node.grow(599);
         assertThat(node.taken).isEmpty();
@@ -172,7 +172,7 @@ class OwnSnapshotsTest {
 
     @Test
     void a_corrupt_journal_is_repaired_by_a_snapshot_even_if_no_slot_was_executed_since_the_last() throws Exception {
-        InitialSnapshotState initialSnapshotState = new InitialSnapshotState(new Snapshots.View(5, 77), 0, 5, 5, 0);
+        InitialSnapshotState initialSnapshotState = new InitialSnapshotState(new Snapshots.View(5, 77), 0, 5, 5, 0, 0);
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, initialSnapshotState);
         assertThat(node.snapshots().isRepairDue()).isTrue();
         node.sweep();
@@ -184,7 +184,7 @@ class OwnSnapshotsTest {
     @Test
     void a_repair_waits_for_the_last_corrupt_slot_and_is_retried_after_a_delay() throws Exception {
         SnapshottingNode node =
-                new SnapshottingNode(store, RETENTION, new InitialSnapshotState(Snapshots.View.NONE, 0, 0, 0, 7));
+                new SnapshottingNode(store, RETENTION, new InitialSnapshotState(Snapshots.View.NONE, 0, 0, 0, 7, 0));
         node.executeUpTo(6);
         node.sweep();
         assertThat(node.taken).isEmpty();
@@ -231,7 +231,7 @@ class OwnSnapshotsTest {
     @Test
     void a_peer_snapshot_that_covers_the_last_corrupt_slot_completes_the_repair() {
         SnapshottingNode node =
-                new SnapshottingNode(store, RETENTION, new InitialSnapshotState(Snapshots.View.NONE, 0, 0, 0, 7));
+                new SnapshottingNode(store, RETENTION, new InitialSnapshotState(Snapshots.View.NONE, 0, 0, 0, 7, 0));
         node.snapshots().onInstalled(new Snapshots.View(6, 77));
         assertThat(node.snapshots().isRepairDue()).isTrue();
         node.snapshots().onInstalled(new Snapshots.View(7, 77));

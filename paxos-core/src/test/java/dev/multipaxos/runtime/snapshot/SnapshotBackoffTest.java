@@ -158,7 +158,7 @@ class SnapshotBackoffTest {
 
     @Test
     void the_backoff_for_a_failed_repair_is_capped_at_3200_sweeps_and_resets_on_success() throws Exception {
-        InitialSnapshotState damaged = new InitialSnapshotState(Snapshots.View.NONE, 0, 0, 0, 7);
+        InitialSnapshotState damaged = new InitialSnapshotState(Snapshots.View.NONE, 0, 0, 0, 7, 0);
         SnapshottingNode node = new SnapshottingNode(store, SnapshottingNode.RETENTION, damaged);
         node.executeUpTo(7);
 

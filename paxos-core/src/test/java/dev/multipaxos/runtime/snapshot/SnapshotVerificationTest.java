@@ -157,7 +157,8 @@ class SnapshotVerificationTest {
         store.unverified = store.put(5, new byte[10]);
         JournalMetadata journalMetadata = new JournalMetadata();
         journalMetadata.note(new Record.Installed(installedUpTo));
-        InitialSnapshotState initialSnapshotState = new InitialSnapshotState(new Snapshots.View(5, 77, 1), 0, 0, 5, -1);
+        InitialSnapshotState initialSnapshotState =
+                new InitialSnapshotState(new Snapshots.View(5, 77, 1), 0, 0, 5, -1, 0);
         SnapshottingNode node =
                 new SnapshottingNode(store, RETENTION, initialSnapshotState, journalMetadata, new Stateless());
         node.sweep();

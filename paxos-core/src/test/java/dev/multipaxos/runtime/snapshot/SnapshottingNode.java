@@ -61,7 +61,7 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
             .withKeepBytes(500)
             .withUnverifiedSnapshotLogBytes(4_000);
 
-    static final InitialSnapshotState NEW = new InitialSnapshotState(Snapshots.View.NONE, 0, 0, 0, -1);
+    static final InitialSnapshotState NEW = new InitialSnapshotState(Snapshots.View.NONE, 0, 0, 0, -1, 0);
 
     /** The arguments of a trim call to the storage. */
     record Trim(long upTo, long keepBytes) {}
@@ -168,7 +168,7 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
 
     /** {@return the initial state of a node that started from a snapshot and read it completely} */
     static InitialSnapshotState restored(long slot, long trimmedUpTo) {
-        return new InitialSnapshotState(new Snapshots.View(slot, 77), 0, trimmedUpTo, slot, -1);
+        return new InitialSnapshotState(new Snapshots.View(slot, 77), 0, trimmedUpTo, slot, -1, 0);
     }
 
     private DurableStorage storage() {
