@@ -5,6 +5,7 @@ import com.google.protobuf.Parser;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.proto.MetadataProto;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A hash of the values that a member has executed in a range of slots. Two digests can be compared if their ranges are
@@ -19,6 +20,17 @@ public record HistoryDigest(long from, long upTo, long hash) {
 
     private static final Parser<MetadataProto.StoredHistory> PARSER =
             HeaderFields.parser(MetadataProto.StoredHistory.parser());
+
+    // The generated methods would be linked when a member first connects; see decision 99.
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof HistoryDigest that && from == that.from && upTo == that.upTo && hash == that.hash;
+    }
+
+    @Override
+    public int hashCode() {
+        return Long.hashCode(hash + upTo);
+    }
 
     /** {@return a group's stored metadata, extended by this digest} Earlier versions ignore the digest. */
     public Bytes appendTo(Bytes metadata) {

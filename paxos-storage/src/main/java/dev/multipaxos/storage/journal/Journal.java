@@ -284,8 +284,10 @@ public final class Journal {
     public boolean isInPlace() throws IOException {
         try (DiskFile found = segment.open(directory.disk())) {
             SegmentScan scan = new SegmentScan(directory.disk(), segment, found, chainedCrc);
+            SegmentHeader header = SegmentHeader.read(found, path());
             boolean isSame = found.size() >= segment.header.bytes()
-                    && segment.header.equals(SegmentHeader.read(found, path()))
+                    && header != null
+                    && header.encode().equals(segment.header.encode())
                     && hasBatch(scan, checkedBatchAt)
                     && hasBatch(scan, lastBatchAt);
             checkedBatchAt = lastBatchAt;

@@ -343,7 +343,7 @@ class SimulatedRemediesTest {
 
     @ParameterizedTest
     @EnumSource
-    void a_member_that_has_lost_its_snapshots_is_restarted_with_empty_directories(Kind kind) throws IOException {
+    void a_member_that_has_lost_its_snapshots_needs_only_a_restart(Kind kind) throws IOException {
         AutomaticCluster cluster = new AutomaticCluster(kind, 1, Duration.ZERO, 1);
         List<AutomaticProcess> all = grow(cluster);
         long count = cluster.await(all.get(1).increment());
@@ -354,10 +354,8 @@ class SimulatedRemediesTest {
                 config.disk().delete(name);
             }
         }
-        assertThatThrownBy(() -> cluster.start(config))
-                .hasStackTraceContaining("(with cluster(…), restart it with empty directories instead)");
 
-        all.set(0, cluster.start(config.wiped()));
+        all.set(0, cluster.start(config));
         assertWhole(cluster, all, count);
     }
 
