@@ -83,6 +83,7 @@ class FullDiskDayTest {
     }
 
     @Test
+    @Tag("extended")
     void a_majority_with_full_disks_rejects_commands_and_recovers_when_space_is_freed() throws Exception {
         proposeAtEveryMember();
         fillForADay(2, () -> {

@@ -42,7 +42,7 @@ class OverloadEfficiencyTest {
 
     /** The commands that fit into the session's window meet their deadlines, so only the caller sees failures. */
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void an_overload_that_only_the_caller_sees_leaves_no_backlog_on_the_leader() {
         EfficiencyTrial.run((trial, cluster) ->
                 checkOverload(trial, cluster, start(trial, cluster, trial.draw("applyMicros", 1_000, 1_200)), 10));

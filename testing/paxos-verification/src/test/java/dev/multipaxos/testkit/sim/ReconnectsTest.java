@@ -156,7 +156,7 @@ class ReconnectsTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_preferred_member_whose_requests_are_lost_asks_for_leadership_at_a_steady_rate() throws Exception {
         SteppedCluster cluster = new SteppedCluster();
         int preferred = leader(cluster).id % SteppedCluster.SIZE + 1;
