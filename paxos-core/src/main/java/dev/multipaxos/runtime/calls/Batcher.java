@@ -12,11 +12,11 @@ import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
+import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.MetadataUpdate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -76,7 +76,16 @@ public final class Batcher {
     }
 
     /** What the batcher needs to know of the state machine. */
-    public record Downstream(Supplier<ApplyProgress> progress, BooleanSupplier isOrdered) {}
+    public record Downstream(Supplier<ApplyProgress> progress, Supplier<FeatureLevels> levels) {
+        boolean isOrdered() {
+            return levels.get().covers(FeatureLevels.ORDER);
+        }
+
+        /** {@return whether the log is ordered, and every member can read the record of a refusal} */
+        boolean recordsRefusals() {
+            return isOrdered() && levels.get().covers(FeatureLevels.SESSIONS);
+        }
+    }
 
     /** While this many slots are in flight, a batch that is not full waits until one of those slots is chosen. */
     public static final int SLOTS_IN_FLIGHT = 4;
@@ -110,11 +119,8 @@ public final class Batcher {
     private final CommandQueue waiting;
     private Consumer<ProposeCall<?>> localRefuser = ProposeCall::markForResend;
     private SharedWindow.@Nullable User shared;
-    private @Nullable SessionProtection protection;
     private int grownBytesMax;
     private boolean isHeldBack;
-    private long firstSlot; // of this node's term as leader; 0 if it does not lead
-    private boolean hasInheritedWork; // whether slots before that one are not yet executed
     private int slotsInFlightMax = SLOTS_IN_FLIGHT;
     // When the clocks were last read. System.nanoTime can be negative, so the initial value 0 may lie in the future.
     private long clockReadNanos;
@@ -140,7 +146,7 @@ public final class Batcher {
         this.grace = grace;
         this.downstream = downstream;
         this.waiting = new CommandQueue(
-                requestBudget, downstream == null ? () -> false : downstream.isOrdered(), this::refuse);
+                requestBudget, downstream == null ? () -> false : downstream::isOrdered, this::refuse);
         this.batchBytes = batchBytes;
         this.grownBytesMax = batchBytes;
         this.requestBudget = requestBudget;
@@ -158,22 +164,6 @@ public final class Batcher {
     /** Makes large batches take turns with those of other groups when the links are full. */
     public void shareLinks(SharedWindow.User user) {
         shared = user;
-    }
-
-    /** Sets the protection of the sessions. Must be called before the first command. */
-    public void protectSessions(SessionProtection by) {
-        protection = by;
-    }
-
-    private boolean hasRoom(long nowNanos) {
-        return pacer.hasRoom(nowNanos)
-                && (protection == null || !protection.awaitsLevel())
-                && (!waiting.isWorkNext() || workRoom() > 0);
-    }
-
-    /** Returns how many more of the application's commands may enter the log. */
-    private int workRoom() {
-        return protection == null ? Integer.MAX_VALUE : protection.commandsMax(hasInheritedWork) - pacer.commands();
     }
 
     private int fullBytes() {
@@ -205,10 +195,10 @@ public final class Batcher {
      * Without it, the log defers them, and the sender resends them.
      */
     void skip(long session, long sequence, long acknowledgedBelow) {
-        if (protection != null
+        if (downstream != null
                 && sequence != 0
                 && session != MetadataUpdate.SESSION
-                && protection.onRefused(sequence > acknowledgedBelow)
+                && downstream.recordsRefusals()
                 && waiting.count() < SKIP_QUEUE_MAX) {
             add(new Command(Command.Kind.SKIP, session, sequence, acknowledgedBelow, Bytes.EMPTY), null);
         }
@@ -235,18 +225,14 @@ public final class Batcher {
     public boolean propose(Driver driver, long nowNanos) {
         Replica replica = driver.replica();
         readClocks(replica, nowNanos);
-        if (firstSlot == 0 && replica.isLeader()) {
-            firstSlot = replica.slotIn();
-        }
-        hasInheritedWork = replica.slotOut() < firstSlot;
         review(nowNanos);
         boolean proposed = false;
-        if (waiting.isEmpty() || hasRoom(nowNanos)) {
+        if (waiting.isEmpty() || pacer.hasRoom(nowNanos)) {
             proposed = proposeAfterGrace(driver, nowNanos);
         } else if (grace != null) {
             grace.blocked(nowNanos);
         }
-        isHeldBack = !waiting.isEmpty() && !hasRoom(nowNanos);
+        isHeldBack = !waiting.isEmpty() && !pacer.hasRoom(nowNanos);
         waiting.publish(pacer, replica.chosenUpTo(), nowNanos);
         return proposed;
     }
@@ -255,9 +241,6 @@ public final class Batcher {
         int applied =
                 downstream == null ? 0 : pacer.onProgress(downstream.progress().get());
         waiting.review(applied, nowNanos);
-        if (protection != null) {
-            protection.review(pacer.commands(), waiting.count(), nowNanos);
-        }
     }
 
     private boolean proposeAfterGrace(Driver driver, long nowNanos) {
@@ -288,7 +271,7 @@ public final class Batcher {
     private boolean proposeWaiting(Driver driver, long nowNanos) {
         Replica replica = driver.replica();
         boolean proposed = renewSessions(driver);
-        while (!waiting.isEmpty() && replica.openSlots() > 0 && hasRoom(nowNanos) && isDue(replica, nowNanos)) {
+        while (!waiting.isEmpty() && replica.openSlots() > 0 && pacer.hasRoom(nowNanos) && isDue(replica, nowNanos)) {
             SharedWindow.User user = waiting.bytes() < SharedWindow.FREE_BYTES ? null : shared;
             int sizeMax = user == null ? fullBytes() : Math.min(fullBytes(), user.admit(nowNanos));
             if (sizeMax == 0) {
@@ -376,7 +359,6 @@ public final class Batcher {
         List<QueuedCommands> closing = new ArrayList<>(Math.min(waiting.count(), CHUNKS_EXPECTED_MAX));
         long soonestNanos = pacer.soonestNanos();
         int countMax = slotCommandsMax();
-        int workMax = Math.min(countMax, workRoom());
         int count = 0;
         int size = 0;
         while (count < countMax) {
@@ -384,14 +366,7 @@ public final class Batcher {
             if (next == null || (size > 0 && size + next.bytes() > sizeMax)) {
                 break;
             }
-            int room = (next.mayBeWork() ? workMax : countMax) - count;
-            if (room <= 0) {
-                break;
-            }
-            QueuedCommands chunk = waiting.take(room);
-            if (chunk.isSkip() && !Objects.requireNonNull(protection).hasLevel()) {
-                continue; // Some members may be unable to read it.
-            }
+            QueuedCommands chunk = waiting.take(countMax - count);
             leave(chunk, nowNanos); // at once, because a second copy of the command may be refused next
             count += chunk.count();
             size += chunk.bytes();
@@ -448,7 +423,6 @@ public final class Batcher {
             grace.leaderChanged();
         }
         pacer.clear();
-        firstSlot = 0;
         isHeldBack = false;
         waiting.clear(this::drop);
     }

@@ -72,12 +72,6 @@ final class CommandQueue {
         return count == 0;
     }
 
-    /** {@return whether the first entry may contain commands of the application} */
-    boolean isWorkNext() {
-        QueuedCommands next = urgent.isEmpty() ? waiting.peek() : urgent.peek();
-        return next != null && next.mayBeWork();
-    }
-
     long bytes() {
         return bytes;
     }

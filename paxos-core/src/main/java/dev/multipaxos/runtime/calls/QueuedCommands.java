@@ -82,17 +82,8 @@ final class QueuedCommands {
         return bytes;
     }
 
-    /** {@return whether the entry may contain commands of the application} */
-    boolean mayBeWork() {
-        return command != null ? call != null : count > 1 || Commands.beginsWithWork(commands);
-    }
-
     boolean isPriority() {
         return call != null ? call.isPriority() : origin != null && origin.isPriority();
-    }
-
-    boolean isSkip() {
-        return command != null && command.kind() == Command.Kind.SKIP;
     }
 
     boolean isDone() {

@@ -8,7 +8,6 @@ import dev.multipaxos.runtime.calls.CommandCheck;
 import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.ProposalOutcomes;
 import dev.multipaxos.runtime.calls.ProposeCall;
-import dev.multipaxos.runtime.calls.SessionProtection;
 import dev.multipaxos.runtime.checkpoint.CheckpointStore;
 import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.Applier;
@@ -17,7 +16,6 @@ import dev.multipaxos.runtime.execution.SlotExecution;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
 import dev.multipaxos.runtime.leadership.ApplyTimer;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.startup.RecoveredState;
 import dev.multipaxos.runtime.store.QueryRunner;
@@ -34,10 +32,9 @@ final class ApplyAssembly {
     final CommandCheck check;
     final SnapshotStore snapshotStore;
     final ApplyTimer timer;
-    final SessionProtection protection;
     final Applier applier;
 
-    ApplyAssembly(GroupContext context, RecoveredState recovered, SlotExecution slots, FeatureLevelUpgrade upgrade) {
+    ApplyAssembly(GroupContext context, RecoveredState recovered, SlotExecution slots) {
         Execution<?, ?> execution = context.execution();
         Mailbox<EventDispatcher> mailbox = context.mailbox();
         ClientSession<ProposeCall<?>> session =
@@ -48,12 +45,11 @@ final class ApplyAssembly {
         snapshotStore = snapshotStore(context);
         enableViews(context);
         timer = new ApplyTimer(slots, context.time());
-        protection = new SessionProtection(execution.levels()::now, execution::resultBytes, upgrade::wantSessions);
         applier = new Applier(
                 timer,
                 new SnapshotRestorer(snapshotStore, context.identity().bootstrapConfig(), execution),
                 recovered.durable().executed(),
-                new CallOutcomes(new ProposalOutcomes(session, mailbox), outcomes, protection::onResult),
+                new CallOutcomes(new ProposalOutcomes(session, mailbox), outcomes),
                 mailbox,
                 context.environment().meters(),
                 context.time()::nanoTime);

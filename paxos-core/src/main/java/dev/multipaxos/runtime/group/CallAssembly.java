@@ -20,7 +20,6 @@ import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.peer.FeatureGuard;
 import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.runtime.snapshot.Snapshots;
-import dev.multipaxos.wire.FeatureLevels;
 import java.util.function.IntSupplier;
 
 /** Wires the path of commands and requests from the application, from clients and from followers to the leader. */
@@ -64,7 +63,6 @@ final class CallAssembly {
         admission.guardBy(guard);
         apply.proposals.guardBy(guard);
         batcher = batcher(context, apply.applier);
-        batcher.protectSessions(apply.protection);
         forwarder = new Forwarder(
                 context.node(),
                 context.batchBytes(),
@@ -120,8 +118,7 @@ final class CallAssembly {
                 new ExecutedSessions(execution, apply, context.mailbox()),
                 context.wiring().sessions().timeoutMillis(),
                 largestBytes);
-        Batcher.Downstream downstream = new Batcher.Downstream(
-                apply::progress, () -> execution.levels().now().covers(FeatureLevels.ORDER));
+        Batcher.Downstream downstream = new Batcher.Downstream(apply::progress, execution.levels()::now);
         Batcher batcher = new Batcher(context.batchBytes(), environment.requestBudget(), logClock, grace, downstream);
         if (environment.isHosted()) {
             batcher.growBatchesUpTo(largestBytes);

@@ -88,7 +88,7 @@ public final class GroupAssembly {
                 new JournalWriter(settings.storage(), settings.group(), recovered.journalMetadata(), mailbox);
         JournalQueue storage = environment.journal(journal, mailbox::poke, new JournalContext());
         PeerAssembly peers = new PeerAssembly(context, start, recovered, journal);
-        ApplyAssembly apply = new ApplyAssembly(context, recovered, slots, peers.featureLevelUpgrade);
+        ApplyAssembly apply = new ApplyAssembly(context, recovered, slots);
         ProtocolAssembly protocol = new ProtocolAssembly(context, recovered, storage, peers, apply);
         SnapshotAssembly snapshot = new SnapshotAssembly(context, recovered, storage, apply, protocol);
         Snapshots snapshots = snapshot.snapshots;

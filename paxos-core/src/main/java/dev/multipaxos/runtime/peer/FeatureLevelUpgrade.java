@@ -49,7 +49,6 @@ public final class FeatureLevelUpgrade {
     private @Nullable ClusterFeatureLevels ofHosts;
     private boolean servesRequests;
     private boolean ordersCommands;
-    private boolean wantsSessions;
     private BooleanSupplier wantsLocks = () -> false;
     private LongSupplier instanceId = () -> InstanceId.UNKNOWN;
     private BooleanSupplier hasExecutedProposals = () -> false;
@@ -120,16 +119,6 @@ public final class FeatureLevelUpgrade {
     /** Makes the leader raise the level to {@link FeatureLevels#LOCKS} while a condition holds. */
     public void wantLocks(BooleanSupplier isWanted) {
         wantsLocks = isWanted;
-    }
-
-    /** Makes the leader raise the level to {@link FeatureLevels#SESSIONS}, before its next batch if possible. */
-    public void wantSessions() {
-        wantsSessions = true;
-        due = true;
-    }
-
-    private boolean wantsLocksOrSessions() {
-        return wantsSessions || wantsLocks.getAsBoolean();
     }
 
     /**
@@ -264,7 +253,7 @@ public final class FeatureLevelUpgrade {
      */
     private FeatureLevels wanted(FeatureLevels common, FeatureLevels known) {
         FeatureLevels wanted = common.asRaised();
-        if ((wantsLocksOrSessions() || agreed.wantsRequestSpans()) && common.covers(FeatureLevels.LOCKS)) {
+        if (common.covers(FeatureLevels.LOCKS)) {
             wanted = wanted.raisedTo(FeatureLevels.LOCKS);
         }
         boolean hasOwnVersion = common.version() >= identity.levels().version();
@@ -285,7 +274,7 @@ public final class FeatureLevelUpgrade {
 
     /** {@return the levels of the library that the state machine and its callers depend on} */
     private FeatureLevels needed() {
-        FeatureLevels needed = wantsLocksOrSessions() ? FeatureLevels.LOCKS : FeatureLevels.NONE;
+        FeatureLevels needed = wantsLocks.getAsBoolean() ? FeatureLevels.LOCKS : FeatureLevels.NONE;
         if (ordersCommands) {
             return needed.raisedTo(FeatureLevels.ORDER);
         } else if (servesRequests) {
@@ -324,7 +313,7 @@ public final class FeatureLevelUpgrade {
         if (isNew && !handshake.hasMet(member)) {
             FeatureLevels own = identity.levels();
             return levels.raisedTo(new FeatureLevels(own.level(), ofHosts == null ? own.version() : 0, 0, 0));
-        } else if (!isNew && wantsLocksOrSessions() && !handshake.hasAnnounced(member)) {
+        } else if (!isNew && wantsLocks.getAsBoolean() && !handshake.hasAnnounced(member)) {
             return levels.raisedTo(FeatureLevels.LOCKS);
         }
         return isNew || !known.covers(needed()) ? levels.raisedTo(handshake.levels(member)) : levels;

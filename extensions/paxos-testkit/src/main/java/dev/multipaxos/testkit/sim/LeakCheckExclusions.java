@@ -201,7 +201,6 @@ final class LeakCheckExclusions {
             runtime.execution.DigestAccumulator *
             # the progress of a caller's session, and the leader's measurements of results
             runtime.calls.SessionProposals earliestDeadline openings resentFrom term
-            runtime.calls.SessionProtection limit provenResults recentBytes results
             session.KeepAliveSchedule acknowledgedBytes resultBytes seenBytes
             session.ResendWindow contiguousBelow endSequence initialSize startFloor
             transport.netty.client.GroupClient sessions
