@@ -1,5 +1,6 @@
 package dev.multipaxos.session;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.Command;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -58,6 +59,8 @@ public final class ClientSession<C extends NumberedCall> {
     private long lastSentNanos;
     private volatile @Nullable ClientSession<C> priority;
     private final KeepAliveSchedule keepAlives = new KeepAliveSchedule();
+    private final AtomicInteger results = new AtomicInteger(); // wraps around
+    private int takenResults;
 
     /**
      * Creates an instance without a session.
@@ -131,6 +134,19 @@ public final class ClientSession<C extends NumberedCall> {
             keepAlives.onAcknowledged();
         }
         return new Command(Command.Kind.KEEP_ALIVE, id, 0, floor, Bytes.EMPTY);
+    }
+
+    /** Counts a command's result on a member. Only the apply thread may call this. */
+    public void onResult(int bytes) {
+        keepAlives.onResult(bytes);
+        results.lazySet(results.get() + 1);
+    }
+
+    /** {@return how often {@link #onResult} was called since the last call of this method} */
+    public int takeResults() {
+        int added = results.get() - takenResults;
+        takenResults += added;
+        return added;
     }
 
     public KeepAliveSchedule keepAlives() {

@@ -164,9 +164,13 @@ public final class Commands {
         return (long) LONG.get(commands.array(), commands.offset() + index + ACKNOWLEDGED_BELOW_AT);
     }
 
-    /** {@return whether the first command of a validated batch belongs to the application} */
-    public static boolean beginsWithWork(Bytes commands) {
-        return kindAt(commands, 0) == Kind.APPLY && sessionAt(commands, 0) != MetadataUpdate.SESSION;
+    /** {@return the size of the first commands of a validated batch} */
+    public static int bytesOfFirst(Bytes commands, int count) {
+        int bytes = 0;
+        for (int i = 0; i < count; i++) {
+            bytes += OVERHEAD_BYTES + payloadBytesAt(commands, bytes);
+        }
+        return bytes;
     }
 
     /** {@return whether the first command of an unvalidated batch is of the kind {@link Kind#RAISE}} */

@@ -79,6 +79,11 @@ record BatchSplitter(List<Piece> pieces, int count, List<Refused> refused, List<
         return new BatchSplitter(own, count, refused, sessions);
     }
 
+    /** Returns the number of accepted and rejected commands. */
+    int checked() {
+        return count + refused.size();
+    }
+
     /** Returns the total size of the pieces. */
     int bytes() {
         int bytes = 0;

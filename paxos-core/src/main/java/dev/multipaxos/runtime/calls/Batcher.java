@@ -29,61 +29,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Batcher {
 
-    /** The sender of remote commands. It is notified when its commands leave the batcher. */
-    interface Origin {
-        /**
-         * Reports that some of the sender's commands were proposed in a slot.
-         *
-         * @param bytes the size of those commands
-         */
-        void proposed(int bytes);
-
-        /**
-         * Reports that some of the sender's commands were dropped before entering a slot. Either this node is no longer
-         * the leader, or its disk is full.
-         *
-         * @param bytes the size of those commands
-         */
-        void dropped(int bytes);
-
-        /**
-         * Reports that consecutive commands of a session were refused before entering a slot, because this node is
-         * overloaded.
-         *
-         * @param bytes the size of those commands
-         */
-        default void refused(long session, long firstSequence, int count, int bytes) {
-            dropped(bytes);
-        }
-
-        /** Reports that the sender's commands have joined a backlog. This may be reported repeatedly. */
-        default void delayed() {}
-
-        /** {@return how long the sender waits for the results; 0 if that is unknown} */
-        default long timeoutNanos() {
-            return 0;
-        }
-
-        /** {@return whether the sender's commands pass the queue, like the renewal of a session} */
-        default boolean isPriority() {
-            return false;
-        }
-
-        /** {@return whether the sender is refusing further commands, because they would wait too long} */
-        default boolean sheds() {
-            return false;
-        }
-    }
-
     /** What the batcher needs to know of the state machine. */
-    public record Downstream(Supplier<ApplyProgress> progress, Supplier<FeatureLevels> levels) {
-        boolean isOrdered() {
-            return levels.get().covers(FeatureLevels.ORDER);
-        }
-
+    public record Downstream(Supplier<ApplyProgress> progress, Supplier<FeatureLevels> levels, CommandCosts costs) {
         /** {@return whether the log is ordered, and every member can read the record of a refusal} */
         boolean recordsRefusals() {
-            return isOrdered() && levels.get().covers(FeatureLevels.SESSIONS);
+            return levels.get().covers(FeatureLevels.ORDER) && levels.get().covers(FeatureLevels.SESSIONS);
         }
     }
 
@@ -121,6 +71,8 @@ public final class Batcher {
     private SharedWindow.@Nullable User shared;
     private int grownBytesMax;
     private boolean isHeldBack;
+    private Bottleneck bottleneck = Bottleneck.COMMIT; // what the queued commands wait for
+    private @Nullable Bottleneck refusalCause;
     private int slotsInFlightMax = SLOTS_IN_FLIGHT;
     // When the clocks were last read. System.nanoTime can be negative, so the initial value 0 may lie in the future.
     private long clockReadNanos;
@@ -146,7 +98,9 @@ public final class Batcher {
         this.grace = grace;
         this.downstream = downstream;
         this.waiting = new CommandQueue(
-                requestBudget, downstream == null ? () -> false : downstream::isOrdered, this::refuse);
+                downstream == null ? new CommandCosts() : downstream.costs(),
+                chunk -> refuse(chunk, bottleneck),
+                CommandFrame::onDelayed);
         this.batchBytes = batchBytes;
         this.grownBytesMax = batchBytes;
         this.requestBudget = requestBudget;
@@ -213,8 +167,8 @@ public final class Batcher {
      * Adds remote commands that were already counted against the budget. If there is more than one command, the
      * commands together must fit into one batch.
      */
-    public void add(Bytes commands, int count, Origin origin) {
-        waiting.add(new QueuedCommands(commands, count, origin));
+    void add(Bytes commands, int count, CommandFrame frame) {
+        waiting.add(new QueuedCommands(commands, count, frame));
     }
 
     /**
@@ -233,14 +187,17 @@ public final class Batcher {
             grace.blocked(nowNanos);
         }
         isHeldBack = !waiting.isEmpty() && !pacer.hasRoom(nowNanos);
-        waiting.publish(pacer, replica.chosenUpTo(), nowNanos);
+        if (!waiting.isEmpty()) {
+            bottleneck = pacer.bottleneck(replica.chosenUpTo(), nowNanos);
+        }
         return proposed;
     }
 
     private void review(long nowNanos) {
-        int applied =
-                downstream == null ? 0 : pacer.onProgress(downstream.progress().get());
-        waiting.review(applied, nowNanos);
+        if (downstream != null) {
+            pacer.onProgress(downstream.progress().get());
+        }
+        waiting.review(pacer.byteNanos(), nowNanos);
     }
 
     private boolean proposeAfterGrace(Driver driver, long nowNanos) {
@@ -362,17 +319,20 @@ public final class Batcher {
         int count = 0;
         int size = 0;
         while (count < countMax) {
-            QueuedCommands next = waiting.peek(soonestNanos, nowNanos);
-            if (next == null || (size > 0 && size + next.bytes() > sizeMax)) {
+            int bytesMax = size == 0 ? Integer.MAX_VALUE : sizeMax - size;
+            QueuedCommands chunk = waiting.poll(countMax - count, bytesMax, soonestNanos, nowNanos);
+            if (chunk == null) {
                 break;
+            } else if (chunk.isDone()) {
+                skipEnded(chunk);
+                continue;
             }
-            QueuedCommands chunk = waiting.take(countMax - count);
             leave(chunk, nowNanos); // at once, because a second copy of the command may be refused next
-            count += chunk.count();
+            count += chunk.isSkip() ? 0 : chunk.count(); // A skip is no work for the state machine.
             size += chunk.bytes();
             closing.add(chunk);
         }
-        if (count > 0 && downstream != null) {
+        if (size > 0 && downstream != null) {
             pacer.onProposed(slot, count, size, nowNanos);
         }
         return closing.size() == 1 && closing.get(0).command() == null
@@ -401,10 +361,9 @@ public final class Batcher {
         if (call != null) {
             call.proposed(nowNanos);
         }
-        Origin origin = chunk.origin();
-        if (origin != null) {
-            requestBudget.leave(chunk.count(), chunk.bytes());
-            origin.proposed(chunk.bytes());
+        CommandFrame frame = chunk.frame();
+        if (frame != null) {
+            frame.sender.leave(chunk.count(), chunk.bytes());
         }
     }
 
@@ -413,7 +372,12 @@ public final class Batcher {
      * unbounded if they stayed in it.
      */
     public void forgetEnded() {
-        waiting.removeIf(QueuedCommands::isDone, chunk -> {});
+        waiting.removeIf(QueuedCommands::isDone, this::skipEnded);
+    }
+
+    private void skipEnded(QueuedCommands local) {
+        Command command = Objects.requireNonNull(local.command());
+        skip(command.session(), command.sequence(), command.acknowledgedBelow());
     }
 
     /** Drops all commands, because this node is no longer the leader. Local calls are marked for resending. */
@@ -424,36 +388,42 @@ public final class Batcher {
         }
         pacer.clear();
         isHeldBack = false;
-        waiting.clear(this::drop);
+        waiting.removeIf(chunk -> true, Batcher::drop);
     }
 
     /** Drops the remote commands, because this node temporarily cannot accept values. */
     public void shed() {
-        waiting.removeIf(chunk -> chunk.origin() != null, this::drop);
+        waiting.removeIf(chunk -> chunk.frame() != null, Batcher::drop);
     }
 
-    private void refuse(QueuedCommands chunk) {
-        ProposeCall<?> call = chunk.call();
-        if (call != null) {
-            localRefuser.accept(call);
+    /** Tells the sender of a run that the run has waited too long for a stage, and will not be proposed. */
+    void refuse(QueuedCommands chunk, Bottleneck cause) {
+        if (!chunk.isAbandoned()) {
+            requestBudget.countShed(chunk.count());
+            refusalCause = cause;
         }
-        Origin origin = chunk.origin();
-        if (origin != null) {
-            QueuedCommands.Run run = Objects.requireNonNull(chunk.run());
-            requestBudget.leave(chunk.count(), chunk.bytes());
-            origin.refused(run.session(), run.firstSequence(), chunk.count(), chunk.bytes());
+        QueuedCommands.Run run = chunk.run();
+        CommandFrame frame = chunk.frame();
+        if (frame == null) {
+            localRefuser.accept(Objects.requireNonNull(chunk.call()));
+        } else {
+            frame.sender.leave(chunk.count(), chunk.bytes());
+            frame.onOverloaded(run.session(), run.firstSequence(), chunk.count());
+        }
+        for (int i = 0; i < chunk.count() && (frame == null || frame.isAuthorized()); i++) {
+            skip(run.session(), run.firstSequence() + i, Math.min(run.floor(), run.firstSequence()));
         }
     }
 
-    private void drop(QueuedCommands chunk) {
+    static void drop(QueuedCommands chunk) {
         ProposeCall<?> call = chunk.call();
         if (call != null) {
             call.markForResend();
         }
-        Origin origin = chunk.origin();
-        if (origin != null) {
-            requestBudget.leave(chunk.count(), chunk.bytes());
-            origin.dropped(chunk.bytes());
+        CommandFrame frame = chunk.frame();
+        if (frame != null) {
+            frame.sender.leave(chunk.count(), chunk.bytes());
+            frame.onDropped(chunk.count());
         }
     }
 
@@ -481,9 +451,15 @@ public final class Batcher {
         return pacer.latencyNanos() >= DISTANT_NANOS;
     }
 
-    /** {@return the state of the queue} Any thread may call this. */
-    public Load load(long nowNanos) {
-        return waiting.load(nowNanos);
+    int batchBytes() {
+        return batchBytes;
+    }
+
+    /** {@return what the commands that were refused since the last call had waited for; null if there were none} */
+    public @Nullable Bottleneck takeRefusalCause() {
+        Bottleneck cause = refusalCause;
+        refusalCause = null;
+        return cause;
     }
 
     /** {@return the result of {@link LogClock#dueInMillis}} */

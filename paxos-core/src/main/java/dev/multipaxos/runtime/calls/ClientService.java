@@ -53,14 +53,13 @@ public final class ClientService {
     private static final int SHARE = 4;
 
     private final int node;
-    private final int batchBytes;
     private final IntSupplier valueBytesMax;
     private final int gatheredBytesMax;
     private final long waitingBytesMax;
     private final Supplier<Map<Integer, String>> members;
     private final Execution<?, ?> execution;
     private final Outbox outbox;
-    private final Batcher batcher;
+    private final CommandIntake intake;
     private final ClientQueries queries;
     private final Applier apply;
     private final ClientOutcomes outcomes; // owned by the apply thread
@@ -80,7 +79,7 @@ public final class ClientService {
             Execution<?, ?> execution,
             Mailbox<? extends CallEvents> mailbox,
             Outbox outbox,
-            Batcher batcher,
+            CommandIntake intake,
             PendingReads reads,
             Applier apply,
             ClientOutcomes outcomes,
@@ -94,20 +93,18 @@ public final class ClientService {
     public ClientService(
             GroupConfig<?, ?> settings,
             Supplier<Map<Integer, String>> members,
-            int batchBytes,
             int gatheredBytesMax,
             int responseBytesMax,
             Parts parts) {
         this.gatheredBytesMax = gatheredBytesMax;
         this.node = settings.node();
-        this.batchBytes = batchBytes;
         this.valueBytesMax = parts.valueBytesMax();
         this.waitingBytesMax = settings.limits().pendingBytes() / SHARE;
         this.members = members;
         this.execution = parts.execution();
         this.outbox = parts.outbox();
         this.mailbox = parts.mailbox();
-        this.batcher = parts.batcher();
+        this.intake = parts.intake();
         this.queries = new ClientQueries(settings, members, responseBytesMax, parts);
         this.apply = parts.apply();
         this.outcomes = parts.outcomes();
@@ -142,11 +139,11 @@ public final class ClientService {
     }
 
     public void onFrame(long connection, Caller caller, Bytes frame, boolean leading, int leader, long nowNanos) {
-        Client client = clients.computeIfAbsent(connection, id -> new Client(id, caller));
+        Client client = clients.computeIfAbsent(connection, id -> new Client(id, caller, requestBudget.newAccount()));
         try {
             ClientMessage message = ClientCodec.decode(frame);
             if (message instanceof ClientMessage.Submit submit) {
-                onSubmit(client, submit, leading, leader);
+                onSubmit(client, submit, leading, leader, nowNanos);
             } else if (message instanceof ClientMessage.Query query) {
                 queries.add(client.source, query, leader, nowNanos);
             } else if (membershipHandler != null && message instanceof ClientMessage.Describe describe) {
@@ -234,7 +231,7 @@ public final class ClientService {
         return status.refused() ? new ChangeStatus(changeRequest.change(), 0, 0, refusal, true) : status;
     }
 
-    private void onSubmit(Client client, ClientMessage.Submit submit, boolean leading, int leader)
+    private void onSubmit(Client client, ClientMessage.Submit submit, boolean leading, int leader, long nowNanos)
             throws WireException {
         if (!leading || !diskFull.isEmpty()) {
             refuse(client, submit.id(), leading ? 0 : leader);
@@ -247,6 +244,7 @@ public final class ClientService {
         }
         int bytes = submit.commands().length();
         if (!enterBudget(client, commands, bytes, submit.isPriority())) {
+            requestBudget.countShed(commands.count());
             List<Result> results = new ArrayList<>(commands.count());
             while (commands.next()) {
                 results.add(new Result(commands.session(), commands.sequence(), Status.OVERLOADED, Bytes.EMPTY));
@@ -254,62 +252,15 @@ public final class ClientService {
             send(client, results);
             return;
         }
-        BatchSplitter.CommandValidator commandValidator =
-                client.caller.equals(Caller.ANYBODY) ? this::problem : new Permitted(client.caller);
-        client.waitingBytes += bytes;
-        Frame frame = new Frame(client, submit, commandValidator);
-        int count = commands.count();
-        if (client.caller.equals(Caller.ANYBODY) && execution.hasFastDecode() && !admission.isEnabled()) {
-            enter(frame, count, bytes, BatchSplitter.of(commands, batchBytes, commandValidator), true, leader);
-            return;
-        }
-        check.add(
-                submit.isPriority(),
-                commands,
-                batchBytes,
-                admission.forClient(client.caller.name(), commandValidator),
-                (pieces, leads, known) -> enter(frame, count, bytes, pieces, leads, known));
+        Permitted permitted = client.caller.equals(Caller.ANYBODY) ? null : new Permitted(client.caller);
+        intake.add(commands, new Frame(client, submit, commands.count(), permitted, nowNanos), permitted != null, leader);
     }
 
     private boolean enterBudget(Client client, CommandReader commands, int bytes, boolean isPriority) {
-        if (isPriority || Forwarder.managesSession(commands)) {
-            return requestBudget.enter(commands.count(), bytes, true);
-        } else if (client.waitingBytes > 0 && client.waitingBytes + bytes > waitingBytesMax) {
-            requestBudget.countRefused(commands.count());
-            return false;
-        }
-        return requestBudget.enter(commands.count(), bytes);
-    }
-
-    /** Adds the commands that passed validation to the batcher, and rejects the others. */
-    private void enter(Frame frame, int count, int bytes, BatchSplitter pieces, boolean leading, int leader) {
-        Client client = frame.client;
-        boolean taken = leading && diskFull.isEmpty() && clients.get(client.id) == client;
-        int kept = taken ? pieces.bytes() : 0;
-        requestBudget.leave(taken ? count - pieces.count() : count, bytes - kept);
-        client.waitingBytes -= bytes - kept;
-        if (!taken) {
-            refuse(client, frame.id, leading ? 0 : leader);
-            return;
-        }
-        if (!pieces.refused().isEmpty()) {
-            List<Result> results = new ArrayList<>(pieces.refused().size());
-            for (BatchSplitter.Refused refused : pieces.refused()) {
-                results.add(
-                        new Result(refused.session(), refused.sequence(), Status.REFUSED, Bytes.utf8(refused.why())));
-                if (!frame.isDenied()) { // A caller without permission must not affect any session.
-                    batcher.skip(refused.session(), refused.sequence(), refused.acknowledgedBelow());
-                }
-            }
-            send(client, results);
-        }
-        for (long session : pieces.sessions()) {
-            apply.runBeforeNext(() -> outcomes.watch(session, client.id));
-        }
-        frame.keptBytes = kept;
-        for (BatchSplitter.Piece piece : pieces.pieces()) {
-            batcher.add(piece.commands(), piece.count(), frame);
-        }
+        boolean usesReserve = isPriority || Forwarder.managesSession(commands);
+        long waitingBytes = client.account.bytes();
+        return (usesReserve || waitingBytes == 0 || waitingBytes + bytes <= waitingBytesMax)
+                && client.account.enter(commands.count(), bytes, usesReserve);
     }
 
     /**
@@ -446,12 +397,14 @@ public final class ClientService {
         private final long id;
         private final Caller caller;
         private final ClientQueries.Source source;
-        private long waitingBytes;
+        private final RequestBudget.Account account;
+        private boolean mayPropose; // according to the latest check
         private boolean wantsMembers;
         // Whether the client is an operator. An operator expects exactly one response, so it gets no notifications.
         private boolean operates;
 
-        Client(long id, Caller caller) {
+        Client(long id, Caller caller, RequestBudget.Account account) {
+            this.account = account;
             this.id = id;
             this.caller = caller;
             this.source = new ClientQueries.Source(id, caller, new CompletableFuture<>());
@@ -459,46 +412,57 @@ public final class ClientService {
     }
 
     /** The commands that arrived in one frame. */
-    private final class Frame implements Batcher.Origin {
+    private final class Frame extends CommandFrame {
         private final Client client;
         private final long id;
-        private final int timeoutMillis;
-        private final boolean sheds;
-        private final boolean isPriority;
-        private final BatchSplitter.CommandValidator validator;
-        private int keptBytes; // reaches 0 only if all accepted commands were dropped
+        private final @Nullable Permitted permitted;
+        private int undropped; // reaches 0 only if no command of the frame can take effect
 
-        Frame(Client client, ClientMessage.Submit submit, BatchSplitter.CommandValidator validator) {
-            this.validator = validator;
+        Frame(Client client, ClientMessage.Submit submit, int count, @Nullable Permitted permitted, long nowNanos) {
+            super(
+                    client.account,
+                    admission.forClient(client.caller.name(), permitted != null ? permitted : ClientService.this::problem),
+                    submit.timeoutMillis(),
+                    submit.sheds(),
+                    submit.isPriority(),
+                    nowNanos);
             this.client = client;
             this.id = submit.id();
-            this.timeoutMillis = submit.timeoutMillis();
-            this.sheds = submit.sheds();
-            this.isPriority = submit.isPriority();
-        }
-
-        boolean isDenied() {
-            return validator instanceof Permitted permitted && permitted.refusal != null;
+            this.permitted = permitted;
+            this.undropped = count;
         }
 
         @Override
-        public boolean isPriority() {
-            return isPriority;
+        boolean onChecked(BatchSplitter pieces, boolean leading, int leader) {
+            client.mayPropose = permitted == null || permitted.refusal == null;
+            if (!leading || !diskFull.isEmpty() || clients.get(client.id) != client) {
+                undropped -= pieces.checked();
+                if (undropped == 0) {
+                    refuse(client, id, leading ? 0 : leader);
+                }
+                return false;
+            }
+            if (!pieces.refused().isEmpty()) {
+                undropped -= pieces.refused().size();
+                send(
+                        client,
+                        pieces.refused().stream()
+                                .map(one -> new Result(one.session(), one.sequence(), Status.REFUSED, Bytes.utf8(one.why())))
+                                .toList());
+            }
+            for (long session : pieces.sessions()) {
+                apply.runBeforeNext(() -> outcomes.watch(session, client.id));
+            }
+            return true;
         }
 
         @Override
-        public boolean sheds() {
-            return sheds;
+        boolean isAuthorized() {
+            return client.mayPropose;
         }
 
         @Override
-        public long timeoutNanos() {
-            return timeoutMillis * 1_000_000L;
-        }
-
-        @Override
-        public void refused(long session, long firstSequence, int count, int bytes) {
-            client.waitingBytes -= bytes;
+        void onOverloaded(long session, long firstSequence, int count) {
             List<Result> results = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
                 results.add(new Result(session, firstSequence + i, Status.OVERLOADED, Bytes.EMPTY));
@@ -507,17 +471,11 @@ public final class ClientService {
         }
 
         @Override
-        public void proposed(int bytes) {
-            client.waitingBytes -= bytes;
-        }
-
-        @Override
-        public void dropped(int bytes) {
-            client.waitingBytes -= bytes;
-            keptBytes -= bytes;
+        void onDropped(int count) {
+            undropped -= count;
             // If the disk is not full, the commands were dropped because the leader changed. The client is then
             // notified of the new leader, and resubmits the commands.
-            if (keptBytes == 0 && !diskFull.isEmpty()) {
+            if (undropped == 0 && !diskFull.isEmpty()) {
                 refuse(client, id, 0);
             }
         }

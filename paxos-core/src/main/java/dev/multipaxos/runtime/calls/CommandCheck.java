@@ -1,25 +1,20 @@
 package dev.multipaxos.runtime.calls;
 
+import java.util.function.LongSupplier;
 import dev.multipaxos.runtime.calls.Permission.Denial;
 import dev.multipaxos.runtime.loop.BatchQueue;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
-import dev.multipaxos.wire.CommandReader;
-import java.util.ArrayDeque;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Validates the commands that clients and members send, before the commands enter the log. This member must be able to
  * decode each command, and a sending client must be authorized. Codecs and authorizers are application code and may be
- * slow or block, so they run on a separate thread while the event loop continues. Commands arrive in frames, and the
- * validated frames are returned to the event loop in the order in which they were added, except that priority commands
- * pass the others. Queued work has already been counted against its {@link RequestBudget}.
+ * slow or block, so they run on a separate thread while the event loop continues. The commands wait in a {@link
+ * CommandQueue} that this thread owns. Queued work has already been counted against its {@link RequestBudget}.
  */
 public final class CommandCheck implements Job {
 
@@ -30,16 +25,16 @@ public final class CommandCheck implements Job {
      */
     public static final int STACK_BYTES = 512 << 10;
 
-    /** Receives the validated commands of a frame. */
-    public interface Receiver {
-        /**
-         * Handles the result of the validation, on the event loop.
-         *
-         * @param pieces the accepted and the rejected commands
-         * @param leading whether this node still leads the term in which it received the commands
-         * @param leader the leader's id, or 0
-         */
-        void onChecked(BatchSplitter pieces, boolean leading, int leader);
+    /** At most this many commands are checked at once, because they may cost more than the earlier ones. */
+    private static final int PART_COMMANDS_MAX = 64;
+
+    /** Checks commands. */
+    interface Checker {
+        /** Runs on the check thread, and must not throw. */
+        Result perform(QueuedCommands part);
+
+        /** Handles a run that has waited too long for its check, on the event loop. */
+        void onRefused(QueuedCommands part);
     }
 
     /** Receives the result of an authorization check. */
@@ -54,21 +49,16 @@ public final class CommandCheck implements Job {
         void onDecision(@Nullable Denial refusal, boolean leading, int leader);
     }
 
-    /** A check that is queued for the validation thread. */
-    private interface QueuedCheck {
-        CheckResult perform();
-    }
-
     /** The result of a check, to be delivered on the event loop. */
-    private interface CheckResult {
+    interface Result {
         void deliver(boolean leading, int leader);
     }
 
     /** The event that carries the result of a check back to the event loop. */
     public static final class Checked implements LoopEvent<CallEvents> {
-        private final CheckResult result;
+        private final Result result;
 
-        private Checked(CheckResult result) {
+        private Checked(Result result) {
             this.result = result;
         }
 
@@ -88,66 +78,36 @@ public final class CommandCheck implements Job {
         }
     }
 
-    /** Stands in the queue for a priority check, so that the thread wakes up. */
-    private static final QueuedCheck WAKE = () -> (leading, leader) -> {};
-
     private final Mailbox<? extends CallEvents> mailbox;
-    private final BatchQueue<QueuedCheck> queue = new BatchQueue<>();
-    private final ArrayDeque<QueuedCheck> taken = new ArrayDeque<>(); // owned by the check thread
-    private final Queue<QueuedCheck> passing = new ConcurrentLinkedQueue<>();
+    private final LongSupplier clock;
+    private final BatchQueue<Runnable> queue = new BatchQueue<>();
+    private final CommandCosts costs = new CommandCosts();
+    private final CommandQueue waiting = new CommandQueue(
+            costs,
+            part -> report((leading, leader) -> part.checker().onRefused(part)),
+            frame -> report((leading, leader) -> frame.onDelayed()));
+    private volatile boolean hasWaiting;
     private volatile boolean stopping;
-    private long term; // the token of this node's term as leader, or 0; owned by the event loop
 
-    public CommandCheck(Mailbox<? extends CallEvents> mailbox) {
+    public CommandCheck(Mailbox<? extends CallEvents> mailbox, LongSupplier clock) {
         this.mailbox = mailbox;
+        this.clock = clock;
     }
 
     // ---- called by the event loop
 
-    /** Sets the token of this node's term as leader. A check's result is valid only in the term that queued it. */
-    public void termChanged(long token) {
-        term = token;
-    }
-
     /** Queues commands for validation. */
-    void add(
-            boolean isPriority,
-            CommandReader commands,
-            int pieceBytesMax,
-            BatchSplitter.CommandValidator commandValidator,
-            Receiver receiver) {
-        long queuedIn = term;
-        add(isPriority, () -> {
-            BatchSplitter pieces = BatchSplitter.of(commands, pieceBytesMax, commandValidator);
-            return (leading, leader) -> receiver.onChecked(pieces, leading && term == queuedIn, leader);
-        });
+    void add(QueuedCommands entry, Checker checker) {
+        entry.checkBy(checker);
+        queue.add(() -> waiting.add(entry));
     }
 
-    /** Queues an authorization check. {@code refusal} returns the reason for a denial, or null. */
+    /** Queues an authorization check, which passes the commands. {@code refusal} returns the denial, or null. */
     void authorize(Supplier<@Nullable Denial> refusal, Permitted receiver) {
         queue.add(() -> {
             Denial why = refusal.get();
-            return (leading, leader) -> receiver.onDecision(why, leading, leader);
+            report((leading, leader) -> receiver.onDecision(why, leading, leader));
         });
-    }
-
-    /**
-     * Queues a task that must not throw. On the event loop, the receiver gets the task's result, and whether the term
-     * in which the task was queued continues.
-     */
-    <T> void run(boolean isPriority, Supplier<T> task, BiConsumer<T, Boolean> receiver) {
-        long queuedIn = term;
-        add(isPriority, () -> {
-            T result = task.get();
-            return (leading, leader) -> receiver.accept(result, term == queuedIn);
-        });
-    }
-
-    private void add(boolean isPriority, QueuedCheck check) {
-        if (isPriority) {
-            passing.add(check);
-        }
-        queue.add(isPriority ? WAKE : check);
     }
 
     /** Passes the queued checks to the validation thread. */
@@ -155,7 +115,7 @@ public final class CommandCheck implements Job {
         queue.push();
     }
 
-    /** Stops the validation thread after it has finished the current frame. Any thread may call this. */
+    /** Stops the validation thread after it has finished the current check. Any thread may call this. */
     public void finish() {
         stopping = true;
         queue.finish();
@@ -165,28 +125,41 @@ public final class CommandCheck implements Job {
 
     @Override
     public boolean step() {
-        boolean more = queue.take(taken, 0);
-        work();
+        boolean more = hasWaiting || queue.await(0);
+        workOff();
         return more && !stopping;
     }
 
     /** {@return whether checks are queued} */
     public boolean hasWork() {
-        return !queue.isEmpty();
+        return (hasWaiting && !stopping) || !queue.isEmpty();
     }
 
-    /** Runs the queued checks without waiting for more. */
+    /** Runs queued checks for about one turn, without waiting for more. */
     public void workOff() {
-        queue.poll(taken);
-        work();
+        for (Runnable task : queue.poll()) {
+            if (!stopping) {
+                task.run();
+            }
+        }
+        long nowNanos = clock.getAsLong();
+        waiting.review(0, nowNanos);
+        for (long startNanos = nowNanos; !stopping && nowNanos - startNanos < CommandQueue.TURN_NANOS; ) {
+            int countMax = (int) Math.min(PART_COMMANDS_MAX, 1 + CommandQueue.TURN_NANOS / costs.latestNanos());
+            QueuedCommands part = waiting.poll(countMax, Integer.MAX_VALUE, 0, nowNanos);
+            if (part == null) {
+                break;
+            }
+            report(part.checker().perform(part));
+            long tookNanos = clock.getAsLong() - nowNanos;
+            costs.add(part.session(), tookNanos / part.count());
+            nowNanos += tookNanos;
+        }
+        hasWaiting = !waiting.isEmpty();
     }
 
-    private void work() {
-        while (!taken.isEmpty() && !stopping) {
-            QueuedCheck first = passing.poll();
-            Checked checked = new Checked((first != null ? first : taken.remove()).perform());
-            Thread.interrupted(); // a codec may have left the interrupt flag set
-            mailbox.add(checked);
-        }
+    private void report(Result result) {
+        Thread.interrupted(); // a codec may have left the interrupt flag set
+        mailbox.add(new Checked(result));
     }
 }

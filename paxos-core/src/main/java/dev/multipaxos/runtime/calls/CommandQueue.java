@@ -1,69 +1,92 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.session.SessionQueue;
 import dev.multipaxos.wire.Command;
 import java.util.ArrayDeque;
-import java.util.List;
-import java.util.Objects;
-import java.util.function.BooleanSupplier;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.PriorityQueue;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands that wait on a leader for a slot ({@code docs/decisions/0081}). The queue has three states:
- *
- * <ol>
- *   <li>Normally it is a plain queue that does not look at the commands.
- *   <li>With a backlog, renewals pass the other commands, and a command is refused when its time has run out.
- *   <li>During an overload ({@link OverloadDetector}), the queue is kept short, and each session may fill only its
- *       share ({@link SessionShares}).
- * </ol>
- *
- * <p>Priority commands pass the others in every state.
- *
- * <p>Owned by the event loop, except for {@link #load}.
+ * The commands that wait on a leader, for their check or for a slot ({@code docs/decisions/0081}). Normally this is a
+ * plain queue that does not look at the commands. During a backlog, each session has its own {@link SessionQueue}, and
+ * the sessions are served in turns of equal time (self-clocked fair queueing). Priority commands and the commands that
+ * open or renew sessions need no turn. Owned by the thread that serves it.
  */
 final class CommandQueue {
-    /** There is a backlog once a command has waited for this long. */
+    /** A backlog begins once a command has waited for this long, and ends when the queue is empty. */
     private static final long BACKLOG_NANOS = 50_000_000;
 
-    /** The state that exists only while there is a backlog. */
-    private record Backlog(OverloadDetector detector, SessionShares shares) {}
+    /** A turn consists of one command, or of as many as fit into this time. */
+    static final long TURN_NANOS = 1_000_000;
 
-    /** What other threads know of the backlog. */
-    private record Published(
-            long overloadedUntilNanos, boolean hasOldest, long oldestNanos, long perSecond, Load.Bottleneck stage) {}
+    /** The sender is part of the key, because a client can name any session before it is authorized. */
+    private record Key(RequestBudget.@Nullable Account sender, long session) {
+        // The generated methods would be linked in the middle of the first backlog.
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Key key && key.sender == sender && key.session == session;
+        }
 
-    private final RequestBudget requestBudget;
-    private final BooleanSupplier isOrdered;
+        @Override
+        public int hashCode() {
+            return Long.hashCode(session);
+        }
+    }
+
+    /** A session with waiting commands. */
+    private final class Share implements Comparable<Share> {
+        final Key key;
+        final SessionQueue<QueuedCommands> queue;
+        long floor; // The sender no longer waits for commands with lower sequence numbers.
+        long dueNanos; // the value of servedNanos at which the session has earned its first command
+
+        Share(Key key, long nowNanos) {
+            this.key = key;
+            this.queue = new SessionQueue<>(CommandQueue.this::refuse, nowNanos);
+        }
+
+        @Override
+        public int compareTo(Share other) {
+            return Long.signum(dueNanos - other.dueNanos);
+        }
+    }
+
+    private final CommandCosts costs;
     private final Consumer<QueuedCommands> refuser;
+    private final Consumer<CommandFrame> delayed;
 
-    private final ArrayDeque<QueuedCommands> arrivals = new ArrayDeque<>(0); // added since the last review
-    private final ArrayDeque<QueuedCommands> urgent = new ArrayDeque<>(0);
-    private final ArrayDeque<QueuedCommands> waiting = new ArrayDeque<>(0);
-    private long bytes; // of all three queues
+    private final Deque<QueuedCommands> arrivals = new ArrayDeque<>(0); // added since the last review
+    private final Deque<QueuedCommands> urgent = new ArrayDeque<>(0);
+    private final Deque<QueuedCommands> plain = new ArrayDeque<>(0); // empty during a backlog
+    private final Map<Key, Share> shares = new HashMap<>();
+    private final PriorityQueue<Share> turns = new PriorityQueue<>(1);
+    private boolean hasBacklog;
+    private long servedNanos; // the service that a session has had if it was always waiting
+    private double byteNanos;
+    private long bytes;
     private int count;
-
-    private @Nullable Backlog backlog;
-    private long budgetRefusals; // the budget's count at the last review
-    private volatile @Nullable Published published;
 
     /**
      * Creates an empty queue.
      *
-     * @param isOrdered tells whether the commands of a session are executed in order
-     * @param refuser tells the sender of a run that the run was refused, and will not be proposed
+     * @param refuser receives the runs that will not be served. It may add commands
+     * @param delayed receives the frames that join a backlog
      */
-    CommandQueue(RequestBudget requestBudget, BooleanSupplier isOrdered, Consumer<QueuedCommands> refuser) {
-        this.requestBudget = requestBudget;
-        this.isOrdered = isOrdered;
+    CommandQueue(CommandCosts costs, Consumer<QueuedCommands> refuser, Consumer<CommandFrame> delayed) {
+        this.costs = costs;
         this.refuser = refuser;
+        this.delayed = delayed;
     }
 
-    /** Adds commands. They can be taken after the next {@link #review}. */
+    /** Adds commands. Unless they are urgent, they can be taken only after the next {@link #review}. */
     void add(QueuedCommands entry) {
-        arrivals.add(entry);
+        (entry.isPriority() || entry.isSkip() ? urgent : arrivals).add(entry);
         bytes += entry.bytes();
         count += entry.count();
     }
@@ -80,238 +103,152 @@ final class CommandQueue {
         return count;
     }
 
-    /**
-     * Updates the state of the queue, and admits or refuses the commands that were added.
-     *
-     * @param applied the number of commands that were applied since the last call
-     */
-    void review(int applied, long nowNanos) {
-        Backlog now = backlog;
-        if (now != null) {
-            now = update(now, applied, nowNanos);
-        } else if (oldestWaitNanos(nowNanos) >= BACKLOG_NANOS) {
-            now = new Backlog(new OverloadDetector(nowNanos), new SessionShares());
-            budgetRefusals = requestBudget.refusals();
-            admitAgain(now, nowNanos);
+    /** Queues the commands that were added. {@code linkByteNanos} is the time that the next stage needs for a byte. */
+    void review(double linkByteNanos, long nowNanos) {
+        byteNanos = linkByteNanos;
+        if (!plain.isEmpty() && nowNanos - plain.getFirst().queuedNanos() >= BACKLOG_NANOS) {
+            hasBacklog = true;
+            costs.trackSessions(true);
+            while (!plain.isEmpty()) {
+                addToBacklog(plain.remove());
+            }
         }
-        backlog = now;
         for (QueuedCommands entry = arrivals.poll(); entry != null; entry = arrivals.poll()) {
-            entry.arrived(nowNanos);
-            if (entry.isPriority()) {
-                urgent.add(entry);
-            } else if (now == null) {
-                waiting.add(entry);
+            entry.queued(nowNanos);
+            if (hasBacklog) {
+                addToBacklog(entry);
             } else {
-                admit(now, entry, true, nowNanos);
+                plain.add(entry);
             }
         }
     }
 
-    /** Updates the backlog, and returns null if it has ended. */
-    private @Nullable Backlog update(Backlog now, int applied, long nowNanos) {
-        OverloadDetector detector = now.detector();
-        boolean wasOverloaded = detector.isOverloaded(nowNanos);
-        boolean wasEmpty = waiting.isEmpty() && urgent.isEmpty();
-        if (wasEmpty && !wasOverloaded) {
-            return null;
-        }
-        long refusedByBudget = requestBudget.refusals();
-        detector.onFailed(refusedByBudget - budgetRefusals);
-        budgetRefusals = refusedByBudget;
-        now.shares().onApplied(applied);
-        if (detector.update(applied, count, wasEmpty, nowNanos)) {
-            now.shares().forgetIdle(nowNanos);
-        }
-        if (!wasOverloaded && detector.isOverloaded(nowNanos)) {
-            now.shares().reset();
-            admitAgain(now, nowNanos);
-        }
-        return now;
-    }
-
-    private void admitAgain(Backlog now, long nowNanos) {
-        List<QueuedCommands> earlier = List.copyOf(waiting);
-        waiting.clear();
-        earlier.forEach(entry -> admit(now, entry, false, nowNanos));
-    }
-
-    private void admit(Backlog now, QueuedCommands entry, boolean isNew, long nowNanos) {
+    private void addToBacklog(QueuedCommands entry) {
+        CommandFrame frame = entry.frame();
         for (QueuedCommands part : entry.runs()) {
-            QueuedCommands.Run run = runOf(part);
-            if (run.isWork()) {
-                now.shares().onArrived(run, nowNanos);
-            }
-            if (run.kind() == Command.Kind.CLOSE) {
-                waiting.add(part); // A session must not end before its commands.
-            } else if (!run.isWork() || (isNew && now.shares().mayPass(run, part.count(), nowNanos))) {
+            QueuedCommands.Run run = part.run();
+            if (!run.isWork() && run.kind() != Command.Kind.CLOSE) { // A session must not end before its commands.
                 urgent.add(part);
-            } else {
-                admitWork(now, part, nowNanos);
+                continue;
             }
-        }
-        Batcher.Origin origin = entry.origin();
-        if (origin != null) {
-            origin.delayed();
-        }
-    }
-
-    private void admitWork(Backlog now, QueuedCommands entry, long nowNanos) {
-        // A repeated command is admitted, because its sender could not report a refusal and would send it again.
-        int repeated = now.shares().repeated(runOf(entry), entry.count(), nowNanos);
-        if (repeated > 0) {
-            QueuedCommands copies = repeated == entry.count() ? entry : entry.takeFirst(repeated);
-            copies.markRepeated();
-            enqueue(now, copies, nowNanos);
-            if (copies == entry) {
-                return;
+            Key key = new Key(frame == null ? null : frame.sender, run.session());
+            Share share = shares.get(key);
+            if (share == null) {
+                share = new Share(key, part.queuedNanos());
+                share.dueNanos = servedNanos + costNanos(part);
+                shares.put(key, share);
+                turns.add(share);
+            } else if (run.isWork() && part.sheds()) {
+                share.queue.shortenFor(part);
             }
+            share.floor = Math.max(share.floor, run.isWork() ? run.floor() : 0);
+            share.queue.entries().add(part);
         }
-        OverloadDetector detector = now.detector();
-        int allowed = entry.count();
-        if (detector.isOverloaded(nowNanos)) {
-            allowed = now.shares()
-                    .allowed(runOf(entry), allowed, detector.queueCommandsMax(), isOrdered.getAsBoolean(), nowNanos);
-        } else if (detector.isTooLate(entry.remainingNanos(nowNanos), count, oldestWaitNanos(nowNanos))
-                || causesShedding(now, entry, nowNanos)) {
-            detector.onFailed(allowed);
+        if (frame != null) {
+            delayed.accept(frame);
         }
-        if (allowed == entry.count()) {
-            enqueue(now, entry, nowNanos);
-            return;
-        } else if (allowed > 0) {
-            enqueue(now, entry.takeFirst(allowed), nowNanos);
-        }
-        uncount(entry);
-        refuse(now, entry);
     }
 
-    /** Returns whether the sender refuses commands itself, because too many of its commands wait in this queue. */
-    private static boolean causesShedding(Backlog now, QueuedCommands entry, long nowNanos) {
-        return entry.isSenderShedding()
-                && now.shares().waiting(runOf(entry), nowNanos) > now.detector().queueCommandsMax();
-    }
-
-    private void enqueue(Backlog now, QueuedCommands entry, long nowNanos) {
-        now.shares().onAdmitted(runOf(entry), entry.count(), entry.isRepeated(), nowNanos);
-        waiting.add(entry);
-    }
-
-    private void refuse(Backlog now, QueuedCommands entry) {
-        if (!entry.isRepeated()) {
-            now.detector().onFailed(entry.count());
-            requestBudget.countShed(entry.count());
-        }
-        refuser.accept(entry);
-    }
-
-    private static QueuedCommands.Run runOf(QueuedCommands entry) {
-        return Objects.requireNonNull(entry.run(), "every entry of a backlog is a run");
-    }
-
-    private long oldestWaitNanos(long nowNanos) {
-        return waiting.isEmpty() ? 0 : nowNanos - waiting.getFirst().arrivedNanos();
+    /** Returns the time that one command of a run needs from the stage's thread or from the links. */
+    private long costNanos(QueuedCommands entry) {
+        return Math.max(costs.nanosOf(entry.run().session()), (long) (byteNanos * entry.bytes() / entry.count()));
     }
 
     /**
-     * Returns the next commands to propose, or null if there are none. Commands whose results would come too late are
-     * refused instead.
+     * Removes and returns the next commands, or returns null if there are none or they exceed {@code bytesMax}.
      *
-     * @param soonestNanos the time that a command needs at least from now on
+     * @param soonestNanos the time that a command needs at least from now on. During a backlog, a command with less
+     *     time left is refused
      */
     @Nullable
-    QueuedCommands peek(long soonestNanos, long nowNanos) {
-        while (true) {
-            QueuedCommands next = urgent.isEmpty() ? waiting.peek() : urgent.peek();
-            Backlog now = backlog;
-            if (next == null) {
-                return null;
-            } else if (next.isDone()) {
-                take(next.count());
-            } else if (now != null && urgent.isEmpty() && isInVain(now, next, soonestNanos, nowNanos)) {
-                refuse(now, take(next.count()));
-            } else {
-                return next;
-            }
+    QueuedCommands poll(int countMax, int bytesMax, long soonestNanos, long nowNanos) {
+        QueuedCommands taken = null;
+        while (urgent.isEmpty() && !turns.isEmpty() && dropsFirst(turns.element(), soonestNanos, nowNanos)) {
+            endBacklogIfEmpty();
         }
-    }
-
-    private static boolean isInVain(Backlog now, QueuedCommands entry, long soonestNanos, long nowNanos) {
-        QueuedCommands.Run run = runOf(entry);
-        return run.isWork()
-                && (entry.remainingNanos(nowNanos) < soonestNanos
-                        || now.shares().isAbandoned(run, entry.count()));
-    }
-
-    /** Removes and returns the entry that {@link #peek} has returned, or its first commands if it has too many. */
-    QueuedCommands take(int countMax) {
-        ArrayDeque<QueuedCommands> from = urgent.isEmpty() ? waiting : urgent;
-        QueuedCommands taken = from.getFirst().count() <= countMax
-                ? from.remove()
-                : from.getFirst().takeFirst(countMax);
-        onLeft(from, taken);
+        if (!urgent.isEmpty() || !plain.isEmpty()) {
+            taken = take(urgent.isEmpty() ? plain : urgent, countMax, bytesMax);
+        } else if (!turns.isEmpty()) {
+            taken = takeTurn(turns.element(), countMax, bytesMax);
+        }
+        endBacklogIfEmpty();
         return taken;
     }
 
-    private void onLeft(ArrayDeque<QueuedCommands> from, QueuedCommands entry) {
-        uncount(entry);
-        Backlog now = backlog;
-        if (now != null && from == waiting && runOf(entry).isWork()) {
-            now.shares().onLeft(runOf(entry), entry.count(), entry.isRepeated());
+    /** Drops the session if it has no commands, or else its first commands if they would be served in vain. */
+    private boolean dropsFirst(Share share, long soonestNanos, long nowNanos) {
+        QueuedCommands first = share.queue.entries().peek();
+        if (first == null) {
+            shares.remove(turns.remove().key);
+        } else if (first.timeoutNanos() < nowNanos - first.queuedNanos() + soonestNanos) {
+            share.queue.refuseLate(nowNanos);
+        } else if (first.run().isWork() && share.floor - first.count() >= first.run().firstSequence()) {
+            first.markAbandoned();
+            refuse(share.queue.entries().remove());
+        } else {
+            return false;
         }
+        return true;
     }
 
-    private void uncount(QueuedCommands entry) {
+    private @Nullable QueuedCommands takeTurn(Share share, int countMax, int bytesMax) {
+        Deque<QueuedCommands> entries = share.queue.entries();
+        long costNanos = costNanos(entries.getFirst());
+        QueuedCommands taken = take(entries, (int) Math.min(countMax, 1 + TURN_NANOS / costNanos), bytesMax);
+        if (taken != null) {
+            servedNanos = turns.remove().dueNanos;
+            if (entries.isEmpty()) {
+                shares.remove(share.key);
+            } else {
+                share.dueNanos += (taken.count() - 1) * costNanos + costNanos(entries.getFirst());
+                turns.add(share);
+            }
+        }
+        return taken;
+    }
+
+    private @Nullable QueuedCommands take(Deque<QueuedCommands> from, int countMax, int bytesMax) {
+        if (from.getFirst().count() > countMax) {
+            from.addFirst(from.getFirst().takeFirst(countMax));
+        }
+        return from.getFirst().bytes() > bytesMax ? null : uncount(from.remove());
+    }
+
+    private void refuse(QueuedCommands entry) {
+        refuser.accept(uncount(entry));
+    }
+
+    private QueuedCommands uncount(QueuedCommands entry) {
         bytes -= entry.bytes();
         count -= entry.count();
+        return entry;
+    }
+
+    private void endBacklogIfEmpty() {
+        if (hasBacklog && count == 0) {
+            hasBacklog = false;
+            costs.trackSessions(false);
+            shares.clear();
+            turns.clear();
+        }
     }
 
     /** Removes the entries that match a predicate, and passes them to the receiver. */
     void removeIf(Predicate<QueuedCommands> isRemoved, Consumer<QueuedCommands> receiver) {
-        for (ArrayDeque<QueuedCommands> from : List.of(urgent, waiting, arrivals)) {
+        Consumer<Deque<QueuedCommands>> filter = from -> {
             for (int left = from.size(); left > 0; left--) {
                 QueuedCommands entry = from.remove();
                 if (isRemoved.test(entry)) {
-                    onLeft(from, entry);
-                    receiver.accept(entry);
+                    receiver.accept(uncount(entry));
                 } else {
                     from.add(entry);
                 }
             }
-        }
-    }
-
-    /** Removes all entries, passes them to the receiver, and ends the backlog. */
-    void clear(Consumer<QueuedCommands> receiver) {
-        removeIf(entry -> true, receiver);
-        backlog = null;
-        published = null;
-    }
-
-    /** Publishes the state for {@link #load}. */
-    void publish(LogPacer pacer, long chosenUpTo, long nowNanos) {
-        Backlog now = backlog;
-        if (now != null) {
-            published = new Published(
-                    now.detector().overloadedUntilNanos(),
-                    !waiting.isEmpty(),
-                    nowNanos - oldestWaitNanos(nowNanos),
-                    now.detector().perSecond(),
-                    pacer.bottleneck(chosenUpTo, nowNanos));
-        } else if (published != null) {
-            published = null;
-        }
-    }
-
-    /** {@return the state of the queue} Any thread may call this. */
-    Load load(long nowNanos) {
-        Published last = published;
-        return last == null
-                ? new Load(false, Load.Bottleneck.COMMIT, 0, requestBudget.rejected(), 0)
-                : new Load(
-                        last.overloadedUntilNanos() - nowNanos > 0,
-                        last.stage(),
-                        last.hasOldest() ? Math.max(0, nowNanos - last.oldestNanos()) : 0,
-                        requestBudget.rejected(),
-                        last.perSecond());
+        };
+        filter.accept(urgent);
+        filter.accept(plain);
+        turns.forEach(share -> filter.accept(share.queue.entries()));
+        filter.accept(arrivals);
+        endBacklogIfEmpty();
     }
 }

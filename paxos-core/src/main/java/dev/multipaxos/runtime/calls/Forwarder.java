@@ -1,5 +1,7 @@
 package dev.multipaxos.runtime.calls;
 
+import java.util.HashMap;
+import java.util.Map;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.RequestBudget;
@@ -33,18 +35,23 @@ public final class Forwarder {
     /** From this size on, a forward is always confirmed, because sending it again would be expensive. */
     private static final int CONFIRMED_BYTES = 16 << 10;
 
+    /** Beyond this number, idle accounts are dropped, because their members may have been replaced. */
+    private static final int ACCOUNTS_KEPT = 8;
+
     private final int node;
     private final int frameBytes;
     private final Outbox outbox;
     private final Batcher batcher;
     private final RequestBudget requestBudget;
-    private final CommandCheck check;
+    private final Map<Integer, RequestBudget.Account> senders = new HashMap<>();
+    private final CommandIntake intake;
     private final CommandAdmission<?> admission;
     private final Execution<?, ?> execution;
     private final List<Command> commands = new ArrayList<>();
     private final List<@Nullable ProposeCall<?>> calls = new ArrayList<>(); // parallel to commands
     private int bytes;
     private boolean isFrameUrgent;
+    private boolean sheds; // of all commands in the current frame
     private long lastId;
 
     /**
@@ -57,7 +64,7 @@ public final class Forwarder {
             Outbox outbox,
             Batcher batcher,
             RequestBudget requestBudget,
-            CommandCheck check,
+            CommandIntake intake,
             CommandAdmission<?> admission,
             Execution<?, ?> execution,
             long firstId) {
@@ -66,7 +73,7 @@ public final class Forwarder {
         this.outbox = outbox;
         this.batcher = batcher;
         this.requestBudget = requestBudget;
-        this.check = check;
+        this.intake = intake;
         this.admission = admission;
         this.execution = execution;
         this.lastId = firstId;
@@ -79,10 +86,12 @@ public final class Forwarder {
         int size = Commands.encodedBytes(command);
         // The leader may refuse a whole frame, so the application's commands do not share one with urgent commands.
         boolean isUrgent = call == null || call.isPriority();
-        if (bytes > 0 && (bytes + size > frameBytes || isUrgent != isFrameUrgent)) {
+        boolean isShedding = call != null && call.isSentWhileShedding();
+        if (bytes > 0 && (bytes + size > frameBytes || isUrgent != isFrameUrgent || isShedding != sheds)) {
             flush(leader, nowNanos);
         }
         isFrameUrgent = isUrgent;
+        sheds = isShedding;
         commands.add(command);
         calls.add(call);
         bytes += size;
@@ -94,8 +103,6 @@ public final class Forwarder {
             return;
         }
         long id = ++lastId;
-        ProposeCall<?> last = calls.get(calls.size() - 1);
-        boolean sheds = last != null && last.isSentWhileShedding();
         // A leader recognizes a single command that manages a session without the mark.
         boolean isPriority =
                 isFrameUrgent && (commands.size() > 1 || commands.get(0).kind() == Command.Kind.APPLY);
@@ -114,6 +121,7 @@ public final class Forwarder {
         calls.clear();
         bytes = 0;
         isFrameUrgent = false;
+        sheds = false;
     }
 
     /** Returns the longest time that a call of the current frame has left, or 0 if the frame has no calls. */
@@ -135,7 +143,7 @@ public final class Forwarder {
     // ---- at the leader
 
     /** Accepts commands from a member, or rejects them before they enter a slot. */
-    public void onForward(int from, ControlMessage.Forward forward, boolean leading, int leader) {
+    public void onForward(int from, ControlMessage.Forward forward, boolean leading, int leader, long nowNanos) {
         if (!leading) {
             outbox.send(from, new ControlMessage.ForwardRefused(forward.id(), false, leader));
             return;
@@ -154,22 +162,24 @@ public final class Forwarder {
             outbox.send(from, new ControlMessage.ForwardRefused(forward.id(), false, leader));
             return;
         }
-        int count = commands.count();
+        RequestBudget.Account sender = accountOf(from);
         int size = forward.commands().length();
-        boolean usesReserve = forward.isPriority() || managesSession(commands);
-        if (!(usesReserve ? requestBudget.enter(count, size, true) : requestBudget.enterRepeatable(count, size))) {
+        if (!sender.enter(commands.count(), size, forward.isPriority() || managesSession(commands))) {
             outbox.send(from, new ControlMessage.ForwardRefused(forward.id(), true, leader));
             return;
         }
-        CommandCheck.Receiver receiver = (pieces, leads, known) -> {
-            requestBudget.leave(leads ? count - pieces.count() : count, leads ? size - pieces.bytes() : size);
-            enter(from, forward, pieces, leads, known);
-        };
-        if (execution.hasFastDecode() && !admission.isEnabled()) {
-            receiver.onChecked(BatchSplitter.of(commands, frameBytes, this::problem), true, leader);
-        } else {
-            check.add(forward.isPriority(), commands, frameBytes, admission.forMember(from, this::problem), receiver);
+        Frame frame = new Frame(from, sender, forward, commands.count(), nowNanos);
+        if (size >= CONFIRMED_BYTES || batcher.isDistant()) {
+            frame.onDelayed();
         }
+        intake.add(commands, frame, false, leader);
+    }
+
+    private RequestBudget.Account accountOf(int member) {
+        if (!senders.containsKey(member) && senders.size() >= ACCOUNTS_KEPT) {
+            senders.values().removeIf(account -> account.bytes() == 0);
+        }
+        return senders.computeIfAbsent(member, any -> requestBudget.newAccount());
     }
 
     /** {@return whether a frame only opens, renews or closes a session} The reader stays before the first command. */
@@ -199,100 +209,73 @@ public final class Forwarder {
         };
     }
 
-    private void enter(int from, ControlMessage.Forward forward, BatchSplitter pieces, boolean leading, int leader) {
-        long id = forward.id();
-        if (leading) {
+    /** A forwarded frame. Its sender learns of dropped commands only if they make up the entire frame. */
+    private final class Frame extends CommandFrame {
+        private final int from;
+        private final long id;
+        private int undropped;
+        private int unrejected;
+        private boolean isConfirmed;
+
+        Frame(int from, RequestBudget.Account sender, ControlMessage.Forward forward, int count, long nowNanos) {
+            super(
+                    sender,
+                    admission.forMember(from, Forwarder.this::problem),
+                    forward.timeoutMillis(),
+                    forward.sheds(),
+                    forward.isPriority(),
+                    nowNanos);
+            this.from = from;
+            this.id = forward.id();
+            this.undropped = count;
+            this.unrejected = count;
+        }
+
+        @Override
+        boolean onChecked(BatchSplitter pieces, boolean leading, int leader) {
+            if (!leading) {
+                drop(pieces.checked(), false, leader);
+                return false;
+            }
             for (BatchSplitter.Refused refused : pieces.refused()) {
                 outbox.send(
                         from,
                         new ControlMessage.CommandRefused(id, refused.session(), refused.sequence(), refused.why()));
-                batcher.skip(refused.session(), refused.sequence(), refused.acknowledgedBelow());
             }
-        }
-        if (!leading
-                // If every command was rejected, also send a refusal of the whole frame, because some senders do not
-                // support the CommandRefused messages that were sent above.
-                || pieces.count() == 0) {
-            outbox.send(from, new ControlMessage.ForwardRefused(id, false, leader));
-            return;
-        }
-        int size = pieces.bytes();
-        Batcher.Origin origin = new Origin(from, forward, pieces.refused().isEmpty() ? size : Long.MAX_VALUE);
-        if (size >= CONFIRMED_BYTES || batcher.isDistant()) {
-            origin.delayed();
-        }
-        for (BatchSplitter.Piece piece : pieces.pieces()) {
-            batcher.add(piece.commands(), piece.count(), origin);
-        }
-    }
-
-    /**
-     * The member that forwarded a frame. If the batcher drops commands, the member is notified only if the dropped
-     * commands make up the entire frame.
-     */
-    private final class Origin implements Batcher.Origin {
-        private final int from;
-        private final long id;
-        private final int timeoutMillis; // 0 if the member does not understand receipts
-        private final boolean sheds;
-        private final boolean isPriority;
-        private long keptBytes; // reaches 0 only if the entire frame was dropped
-        private boolean isConfirmed;
-
-        Origin(int from, ControlMessage.Forward forward, long keptBytes) {
-            this.from = from;
-            this.id = forward.id();
-            this.timeoutMillis = forward.timeoutMillis();
-            this.sheds = forward.sheds();
-            this.isPriority = forward.isPriority();
-            this.keptBytes = keptBytes;
+            unrejected -= pieces.refused().size();
+            if (unrejected == 0) { // Some senders do not support CommandRefused.
+                outbox.send(from, new ControlMessage.ForwardRefused(id, false, leader));
+            }
+            return true;
         }
 
         @Override
-        public long timeoutNanos() {
-            return timeoutMillis * 1_000_000L;
-        }
-
-        @Override
-        public boolean isPriority() {
-            return isPriority;
-        }
-
-        @Override
-        public boolean sheds() {
-            return sheds;
-        }
-
-        @Override
-        public void delayed() {
-            if (!isConfirmed && timeoutMillis != 0) {
+        void onDelayed() {
+            if (!isConfirmed && hasDeadline) { // A member that reports no deadline does not understand receipts.
                 isConfirmed = true;
                 outbox.send(from, new ControlMessage.ForwardReceipt(id, 0, 0));
             }
         }
 
         @Override
-        public void refused(long session, long firstSequence, int count, int refusedBytes) {
-            if (timeoutMillis == 0) {
-                drop(refusedBytes, true);
-            } else {
+        void onOverloaded(long session, long firstSequence, int count) {
+            if (hasDeadline) {
                 isConfirmed = true;
                 outbox.send(from, new ControlMessage.ForwardReceipt(id, firstSequence, firstSequence + count - 1));
+            } else {
+                drop(count, true, 0);
             }
         }
 
         @Override
-        public void proposed(int proposedBytes) {}
-
-        @Override
-        public void dropped(int droppedBytes) {
-            drop(droppedBytes, false);
+        void onDropped(int count) {
+            drop(count, false, 0);
         }
 
-        private void drop(int droppedBytes, boolean isOverloaded) {
-            keptBytes -= droppedBytes;
-            if (keptBytes == 0) {
-                outbox.send(from, new ControlMessage.ForwardRefused(id, isOverloaded, 0));
+        private void drop(int count, boolean isOverloaded, int leader) {
+            undropped -= count;
+            if (undropped == 0) {
+                outbox.send(from, new ControlMessage.ForwardRefused(id, isOverloaded, leader));
             }
         }
     }

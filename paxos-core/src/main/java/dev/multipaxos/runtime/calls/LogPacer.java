@@ -69,13 +69,8 @@ final class LogPacer {
         lastProposedNanos = nowNanos;
     }
 
-    /**
-     * Releases the slots that were applied, and adjusts the limits.
-     *
-     * @return the number of commands that the state machine has applied in those slots. Duplicates and deferred
-     *     commands do not count, because they cost almost nothing and would make the next commands look cheap
-     */
-    int onProgress(ApplyProgress progress) {
+    /** Releases the slots that were applied, and adjusts the limits. */
+    void onProgress(ApplyProgress progress) {
         ApplyProgress before = seen;
         seen = progress;
         boolean wasAlone = false;
@@ -87,7 +82,7 @@ final class LogPacer {
             wasAlone |= last.bytesAhead() == 0;
         }
         if (last == null) {
-            return 0;
+            return;
         }
         if (last.number() == progress.slot()) {
             long commitNanos = progress.chosenNanos() - last.proposedNanos();
@@ -97,12 +92,12 @@ final class LogPacer {
                     : Math.min(commitNanos, recentNanos + (commitNanos - recentNanos) / RECENT_SLOTS);
             wasApplySlower = progress.finishedNanos() - progress.chosenNanos() > commitNanos - window.latencyNanos();
         }
+        // Duplicates and deferred commands do not count here, because they would make the next commands look cheap.
         int applied = (int) Math.min(COMMANDS_MAX, progress.commands() - before.commands());
         if (applied > 0) {
             long workNanos = progress.workNanos() - before.workNanos();
             limitCommands(Math.min(progress.busyNanos() - before.busyNanos(), WAIT_FACTOR_MAX * workNanos), applied);
         }
-        return applied;
     }
 
     private void limitCommands(long spentNanos, int applied) {
@@ -127,9 +122,9 @@ final class LogPacer {
                         && (commands < OVERDUE_COMMANDS_MIN || !isOverdue(nowNanos)));
     }
 
-    /** {@return the number of commands that were proposed but not yet applied} */
-    int commands() {
-        return commands;
+    /** {@return the time that the links and disks need for a byte, at most} */
+    double byteNanos() {
+        return (double) window.targetNanos() / window.bytesMax();
     }
 
     long bytesMax() {
@@ -155,9 +150,9 @@ final class LogPacer {
     }
 
     /** {@return the stage at which the pending slots spend most of their extra time} */
-    Load.Bottleneck bottleneck(long chosenUpTo, long nowNanos) {
+    Bottleneck bottleneck(long chosenUpTo, long nowNanos) {
         boolean isApply = isOverdue(nowNanos) ? pending.getFirst().number() <= chosenUpTo : wasApplySlower;
-        return isApply ? Load.Bottleneck.APPLY : Load.Bottleneck.COMMIT;
+        return isApply ? Bottleneck.APPLY : Bottleneck.COMMIT;
     }
 
     /** Forgets the slots and the network of a term that has ended. The cost of a command remains valid. */

@@ -120,6 +120,10 @@ public final class PendingProposals {
         of(call).onOverloaded(call);
     }
 
+    void onRejected(ProposeCall<?> call, String why) {
+        of(call).onRejected(call, why);
+    }
+
     void withdraw(ProposeCall<?> call, String why) {
         of(call).withdraw(call, why);
     }

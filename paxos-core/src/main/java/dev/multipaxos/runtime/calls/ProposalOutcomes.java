@@ -108,7 +108,7 @@ public final class ProposalOutcomes {
             return true;
         }
         if (command.kind() == Command.Kind.APPLY) {
-            session.keepAlives().onResult(result.length());
+            session.onResult(result.length());
             ProposeCall<?> call = session.find(command.sequence());
             if (call != null && call.session() == own && session.take(call)) {
                 if (respondedUpTo != slot) {

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.calls;
 
+import dev.multipaxos.session.OverloadRule;
 import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.NodeMeter;
@@ -7,7 +8,6 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.VersionRequirement;
 import dev.multipaxos.runtime.loop.RequestBudget;
-import dev.multipaxos.session.NumberedCall;
 import dev.multipaxos.session.PriorityCalls;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <R> the result type
  */
-public final class ProposeCall<R> extends Call<R> implements NumberedCall {
+public final class ProposeCall<R> extends Call<R> implements OverloadRule.Call {
 
     /** The progress of a command toward the log. */
     enum Stage {
@@ -60,7 +60,7 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
     private long forward;
 
     private int forwardBytes; // the size of that message
-    private long addedNanos; // when the call began to wait for its sequence number
+    private long queuedNanos;
     private long sentNanos; // when the command was last sent
     private boolean isSentWhileShedding;
     /** Whether the command is held back until {@link #notBeforeNanos}. */
@@ -139,12 +139,24 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
 
     // ---- progress of the command, reported by the event loop
 
-    void added(long nowNanos) {
-        addedNanos = nowNanos;
+    /** Records that the call has reached the event loop. */
+    public void queued(long nowNanos) {
+        queuedNanos = nowNanos;
     }
 
-    long addedNanos() {
-        return addedNanos;
+    @Override
+    public long queuedNanos() {
+        return queuedNanos;
+    }
+
+    @Override
+    public long timeoutNanos() {
+        return deadlineNanos() - queuedNanos;
+    }
+
+    @Override
+    public long budgetRefusals() {
+        return requestBudget().refusals();
     }
 
     /**
@@ -176,7 +188,7 @@ public final class ProposeCall<R> extends Call<R> implements NumberedCall {
         sentNanos = nowNanos;
     }
 
-    /** Records whether this node is refusing other calls for overload while it sends the command. */
+    /** Records whether the session is overloaded for this call's timeout while the command is sent. */
     void sentWhileShedding(boolean sheds) {
         isSentWhileShedding = sheds;
     }

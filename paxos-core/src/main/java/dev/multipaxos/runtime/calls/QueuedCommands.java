@@ -1,5 +1,7 @@
 package dev.multipaxos.runtime.calls;
 
+import dev.multipaxos.session.SessionQueue;
+import java.util.Objects;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
@@ -10,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** An entry of the {@link CommandQueue}: one local command, or several remote commands. Owned by the event loop. */
-final class QueuedCommands {
+/** An entry of a {@link CommandQueue}: one local command, or several remote commands. Owned by the queue's thread. */
+final class QueuedCommands implements SessionQueue.Entry {
 
     /**
      * Describes an entry that is a run. A run is either a single command of any kind, or application commands of one
@@ -28,27 +30,31 @@ final class QueuedCommands {
 
     private final @Nullable Command command;
     private final @Nullable ProposeCall<?> call;
-    private final Batcher.@Nullable Origin origin;
+    private final @Nullable CommandFrame frame;
+    private final boolean sheds;
     private Bytes commands;
     private int count;
     private int bytes;
-    private long arrivedNanos;
+    private long queuedNanos;
     private @Nullable Run run; // null until there is a backlog
-    private boolean isRepeated;
+    private boolean isAbandoned;
+    private CommandCheck.@Nullable Checker checker;
 
     QueuedCommands(Command command, @Nullable ProposeCall<?> call) {
         this.command = command;
         this.call = call;
-        this.origin = null;
+        this.frame = null;
+        this.sheds = call != null && call.isSentWhileShedding();
         this.commands = Bytes.EMPTY;
         this.count = 1;
         this.bytes = Commands.encodedBytes(command);
     }
 
-    QueuedCommands(Bytes commands, int count, Batcher.@Nullable Origin origin) {
+    QueuedCommands(Bytes commands, int count, @Nullable CommandFrame frame) {
         this.command = null;
         this.call = null;
-        this.origin = origin;
+        this.frame = frame;
+        this.sheds = frame != null && frame.sheds;
         this.commands = commands;
         this.count = count;
         this.bytes = commands.length();
@@ -65,8 +71,8 @@ final class QueuedCommands {
         return call;
     }
 
-    Batcher.@Nullable Origin origin() {
-        return origin;
+    @Nullable CommandFrame frame() {
+        return frame;
     }
 
     /** {@return the remote commands, in the layout of {@link Commands}} */
@@ -83,48 +89,66 @@ final class QueuedCommands {
     }
 
     boolean isPriority() {
-        return call != null ? call.isPriority() : origin != null && origin.isPriority();
+        return call != null ? call.isPriority() : frame != null && frame.isPriority;
     }
 
     boolean isDone() {
         return call != null && call.isDone();
     }
 
-    void arrived(long nowNanos) {
-        arrivedNanos = nowNanos;
+    boolean isSkip() {
+        return command != null && command.kind() == Command.Kind.SKIP;
     }
 
-    long arrivedNanos() {
-        return arrivedNanos;
+    void queued(long nowNanos) {
+        queuedNanos = nowNanos;
     }
 
-    /** {@return the time until the deadline; {@link Long#MAX_VALUE} if the deadline is unknown} */
-    long remainingNanos(long nowNanos) {
+    @Override
+    public long queuedNanos() {
+        return queuedNanos;
+    }
+
+    @Override
+    public long timeoutNanos() {
         if (call != null) {
-            return call.deadlineNanos() - nowNanos;
+            return Math.max(0, call.deadlineNanos() - queuedNanos);
         }
-        long timeoutNanos = origin == null ? 0 : origin.timeoutNanos();
-        return timeoutNanos == 0 ? Long.MAX_VALUE : timeoutNanos - (nowNanos - arrivedNanos);
+        return frame != null && frame.hasDeadline && run().isWork()
+                ? Math.max(0, frame.deadlineNanos - queuedNanos)
+                : Long.MAX_VALUE;
     }
 
-    /** {@return whether the sender is refusing further commands, because they would wait too long} */
-    boolean isSenderShedding() {
-        return call != null ? call.isSentWhileShedding() : origin != null && origin.sheds();
+    /** {@return whether the sender's session is overloaded for the timeout of these commands} */
+    boolean sheds() {
+        return sheds;
     }
 
-    /** {@return the description of this entry; null if it does not come from {@link #runs}} */
-    @Nullable
+    /** {@return the description of this entry, which must come from {@link #runs}} */
     Run run() {
-        return run;
+        return Objects.requireNonNull(run, "every entry of a backlog is a run");
     }
 
-    /** Records that the session has sent these commands before. */
-    void markRepeated() {
-        isRepeated = true;
+    /** {@return the session of a run; 0 for any other entry} */
+    long session() {
+        return run == null ? 0 : run.session();
     }
 
-    boolean isRepeated() {
-        return isRepeated;
+    /** Records that the calls have ended before their deadline, usually with the results of other copies. */
+    void markAbandoned() {
+        isAbandoned = timeoutNanos() != Long.MAX_VALUE;
+    }
+
+    boolean isAbandoned() {
+        return isAbandoned;
+    }
+
+    void checkBy(CommandCheck.Checker by) {
+        checker = by;
+    }
+
+    CommandCheck.Checker checker() {
+        return Objects.requireNonNull(checker);
     }
 
     /** {@return the same commands as runs, which replace this entry} */
@@ -164,11 +188,7 @@ final class QueuedCommands {
 
     /** Removes and returns the first commands of this entry. At least one command must remain. */
     QueuedCommands takeFirst(int taken) {
-        CommandReader next = reader();
-        int takenBytes = 0;
-        for (int i = 0; i < taken && next.next(); i++) {
-            takenBytes += next.bytes();
-        }
+        int takenBytes = Commands.bytesOfFirst(commands, taken);
         QueuedCommands first = part(0, takenBytes, taken);
         first.run = run;
         count -= taken;
@@ -181,13 +201,13 @@ final class QueuedCommands {
     }
 
     private QueuedCommands part(int from, int partBytes, int partCount) {
-        QueuedCommands part = new QueuedCommands(commands.slice(from, partBytes), partCount, origin);
-        part.arrivedNanos = arrivedNanos;
-        part.isRepeated = isRepeated;
+        QueuedCommands part = new QueuedCommands(commands.slice(from, partBytes), partCount, frame);
+        part.queuedNanos = queuedNanos;
+        part.checker = checker;
         return part;
     }
 
-    private CommandReader reader() {
+    CommandReader reader() {
         try {
             return new CommandReader(commands);
         } catch (WireException e) {

@@ -1,5 +1,7 @@
 package dev.multipaxos.runtime.calls;
 
+import java.util.Deque;
+import dev.multipaxos.session.OverloadRule;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.runtime.calls.PendingProposals.Target;
 import dev.multipaxos.runtime.loop.StopReason;
@@ -41,7 +43,8 @@ final class SessionProposals {
     private final long retryNanos;
     private final long keepAliveNanos;
 
-    private final CallerQueue unnumbered;
+    private final OverloadRule<ProposeCall<?>> overload;
+    private final Deque<ProposeCall<?>> unnumbered;
     // calls that have a sequence number but are not in flight
     private final ArrayDeque<ProposeCall<?>> unsent = new ArrayDeque<>();
     private final ClientSession<ProposeCall<?>> session;
@@ -76,7 +79,20 @@ final class SessionProposals {
         this.keepAliveNanos = rules.timeoutMillis() * 1_000_000 / 3;
         this.startNanos = nowNanos;
         this.turnNanos = nowNanos;
-        this.unnumbered = new CallerQueue(nowNanos);
+        this.overload = new OverloadRule<>(session, SessionProposals::shed, nowNanos);
+        this.unnumbered = overload.unnumbered();
+    }
+
+    private static void shed(ProposeCall<?> call) {
+        call.requestBudget().countShed(1);
+        call.fail(OverloadRule.refusal());
+    }
+
+    private void countResults(long nowNanos) {
+        int results = session.takeResults();
+        if (results > 0) {
+            overload.onServed(results, nowNanos);
+        }
     }
 
     long turnNanos() {
@@ -131,7 +147,10 @@ final class SessionProposals {
             call.withdraw(ProposeCall.TERM_ENDED);
             return;
         }
-        unnumbered.add(call);
+        if (overload.sheds(call)) {
+            countResults(call.queuedNanos());
+        }
+        overload.offer(call);
         earliestDeadline = Math.min(earliestDeadline, call.deadlineNanos() - startNanos);
     }
 
@@ -141,6 +160,7 @@ final class SessionProposals {
      */
     void submit(Target target, long nowNanos) {
         turnNanos = nowNanos;
+        countResults(nowNanos);
         session.raiseFloor();
         if (lapses && session.floor() == session.next() && session.isSilent(nowNanos, keepAliveNanos)) {
             onLost(session.id());
@@ -153,7 +173,6 @@ final class SessionProposals {
         if (!isLinkFull || unsent.isEmpty()) {
             number(forwards.isUsed() ? roomBytes : Long.MAX_VALUE);
         }
-        unnumbered.review(session.isOpen() && target.exists() && !guard.limitsToOneCommand(), nowNanos);
         if (!target.exists()) {
             return;
         }
@@ -182,12 +201,7 @@ final class SessionProposals {
                 unsent.add(call);
                 continue;
             }
-            if (call.submissions() == 0 && unnumbered.isRefused(call, nowNanos) && session.take(call)) {
-                unnumbered.refuse(call);
-                continue;
-            }
-            unnumbered.onSent();
-            call.sentWhileShedding(unnumbered.isShedding(nowNanos));
+            call.sentWhileShedding(call.submissions() == 0 && overload.sheds(call));
             session.recordSent(nowNanos);
             // Cap the session's floor at this call's number, because the apply thread may be completing the call right
             // now, which raises the floor.
@@ -247,12 +261,12 @@ final class SessionProposals {
      * Handles the leader's refusal of one copy of a command. The call fails only if no other copy may be in the log.
      */
     void onOverloaded(ProposeCall<?> call) {
-        unnumbered.onFailed();
+        overload.onRefused(turnNanos);
         if (call.submissions() > 0) {
             call.holdUntil(turnNanos + REFUSED_PAUSE_NANOS);
             unsent.add(call);
         } else if (session.take(call)) {
-            call.fail(CallerQueue.overloaded());
+            call.fail(OverloadRule.refusal());
         }
     }
 
@@ -301,6 +315,12 @@ final class SessionProposals {
                 withdraw(numbered, ProposeCall.TERM_ENDED);
             }
         });
+    }
+
+    /** Fails a call whose command this node's {@code admit} has rejected. */
+    void onRejected(ProposeCall<?> call, String why) {
+        overload.onServed(1, turnNanos);
+        withdraw(call, why);
     }
 
     /** Fails a call that has a sequence number, unless it has ended. */
@@ -429,6 +449,7 @@ final class SessionProposals {
             return;
         }
         call.copyRefused();
+        overload.onServed(1, turnNanos);
         // If the refusal is for an earlier frame, the command has since been resent and is still in flight.
         if (call.forward() == refused.forward() && session.take(call)) {
             call.fail(
@@ -456,7 +477,7 @@ final class SessionProposals {
             return false;
         }
         earliestDeadline = Long.MAX_VALUE;
-        unnumbered.removeExpired(call -> expired(call, now));
+        unnumbered.removeIf(call -> expired(call, now));
         session.forEach(call -> {
             if (expired(call, now)) {
                 session.take(call);

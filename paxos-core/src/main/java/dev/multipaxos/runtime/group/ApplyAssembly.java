@@ -41,7 +41,7 @@ final class ApplyAssembly {
                 new ClientSession<>(context.wiring().sessions().window());
         proposals = proposals(context, session);
         outcomes = new ClientOutcomes(context.gatheredBytesMax(), context.responseBytesMax(), mailbox);
-        check = new CommandCheck(mailbox);
+        check = new CommandCheck(mailbox, context.time()::nanoTime);
         snapshotStore = snapshotStore(context);
         enableViews(context);
         timer = new ApplyTimer(slots, context.time());

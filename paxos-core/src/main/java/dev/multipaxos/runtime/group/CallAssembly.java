@@ -1,11 +1,12 @@
 package dev.multipaxos.runtime.group;
 
+import dev.multipaxos.runtime.calls.CommandCosts;
 import dev.multipaxos.runtime.calls.Batcher;
 import dev.multipaxos.runtime.calls.ClientService;
 import dev.multipaxos.runtime.calls.CommandAdmission;
 import dev.multipaxos.runtime.calls.Forwarder;
 import dev.multipaxos.runtime.calls.LeaderCalls;
-import dev.multipaxos.runtime.calls.LocalAdmission;
+import dev.multipaxos.runtime.calls.CommandIntake;
 import dev.multipaxos.runtime.calls.ServiceRequestHandler;
 import dev.multipaxos.runtime.clock.LogClock;
 import dev.multipaxos.runtime.clock.SessionGrace;
@@ -28,7 +29,7 @@ final class CallAssembly {
     final LeaderCalls leaderCalls;
     final Batcher batcher;
     final Forwarder forwarder;
-    final LocalAdmission localAdmission;
+    final CommandIntake intake;
     final ClientService clients;
 
     CallAssembly(
@@ -62,23 +63,19 @@ final class CallAssembly {
         FeatureGuard guard = new FeatureGuard(peers.featureLevelUpgrade);
         admission.guardBy(guard);
         apply.proposals.guardBy(guard);
-        batcher = batcher(context, apply.applier);
+        batcher = batcher(context, apply.applier, apply.timer.costs());
+        intake = new CommandIntake(
+                admission, execution, apply.check, batcher, apply.proposals, settings.limits().pendingBytes());
         forwarder = new Forwarder(
                 context.node(),
                 context.batchBytes(),
                 network.outbox(),
                 batcher,
                 requestBudget,
-                apply.check,
+                intake,
                 admission,
                 execution,
                 firstId);
-        localAdmission = new LocalAdmission(
-                admission,
-                apply.check,
-                batcher,
-                apply.proposals,
-                settings.limits().pendingBytes());
 
         PeerProgress peerProgress = new PeerProgress(
                 protocol.driver.replica(),
@@ -88,14 +85,13 @@ final class CallAssembly {
         clients = new ClientService(
                 settings,
                 network.addresses()::members,
-                context.batchBytes(),
                 context.gatheredBytesMax(),
                 context.responseBytesMax(),
                 new ClientService.Parts(
                         execution,
                         mailbox,
                         network.outbox(),
-                        batcher,
+                        intake,
                         protocol.reads,
                         apply.applier,
                         apply.outcomes,
@@ -107,7 +103,7 @@ final class CallAssembly {
                         peerProgress::isBehind));
     }
 
-    private static Batcher batcher(GroupContext context, Applier apply) {
+    private static Batcher batcher(GroupContext context, Applier apply, CommandCosts costs) {
         Environment environment = context.environment();
         Execution<?, ?> execution = context.execution();
         LogClock logClock =
@@ -118,7 +114,7 @@ final class CallAssembly {
                 new ExecutedSessions(execution, apply, context.mailbox()),
                 context.wiring().sessions().timeoutMillis(),
                 largestBytes);
-        Batcher.Downstream downstream = new Batcher.Downstream(apply::progress, execution.levels()::now);
+        Batcher.Downstream downstream = new Batcher.Downstream(apply::progress, execution.levels()::now, costs);
         Batcher batcher = new Batcher(context.batchBytes(), environment.requestBudget(), logClock, grace, downstream);
         if (environment.isHosted()) {
             batcher.growBatchesUpTo(largestBytes);

@@ -71,6 +71,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
         if (admissionControl.isDiskFull()) {
             call.fail(admissionControl.refusal());
         } else {
+            call.queued(parts.clock().nowNanos());
             parts.proposals().add(call);
         }
     }

@@ -1,5 +1,7 @@
 package dev.multipaxos.runtime.leadership;
 
+import dev.multipaxos.wire.Command;
+import dev.multipaxos.runtime.calls.CommandCosts;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.execution.ResultSink;
@@ -33,11 +35,13 @@ public final class ApplyTimer implements SlotExecution, ResultSink {
 
     private final SlotExecution execution;
     private final TimeSource time;
+    private final CommandCosts costs = new CommandCosts();
     private ResultSink sink = ResultSink.NONE;
     private int exactSlots;
     private int slotCommands;
     private long deliveryNanos;
     private long startNanos;
+    private long commandStartNanos; // valid while exactSlots is positive
 
     // The part of the current slot that the totals already contain.
     private int countedCommands;
@@ -73,6 +77,7 @@ public final class ApplyTimer implements SlotExecution, ResultSink {
         countedCommands = 0;
         countedNanos = 0;
         startNanos = time.nanoTime();
+        commandStartNanos = startNanos;
         advancedNanos = startNanos | 1;
         execution.execute(slot, value, this);
         long endNanos = time.nanoTime();
@@ -117,8 +122,17 @@ public final class ApplyTimer implements SlotExecution, ResultSink {
                 advancedNanos = endNanos | 1;
             }
             sink.ended(command, status, result);
-            deliveryNanos += time.nanoTime() - endNanos;
+            long deliveredNanos = time.nanoTime();
+            deliveryNanos += deliveredNanos - endNanos;
+            if (exactSlots > 0 && command.kind() == Command.Kind.APPLY) {
+                costs.add(command.session(), deliveredNanos - commandStartNanos);
+            }
+            commandStartNanos = deliveredNanos;
         }
+    }
+
+    public CommandCosts costs() {
+        return costs;
     }
 
     long totalNanos() {

@@ -6,11 +6,10 @@ import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Batcher;
 import dev.multipaxos.runtime.calls.ClientService;
-import dev.multipaxos.runtime.calls.CommandCheck;
 import dev.multipaxos.runtime.calls.ForwardedProposals;
 import dev.multipaxos.runtime.calls.Forwarder;
 import dev.multipaxos.runtime.calls.LeaderCalls;
-import dev.multipaxos.runtime.calls.LocalAdmission;
+import dev.multipaxos.runtime.calls.CommandIntake;
 import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.calls.ProposeCall;
@@ -36,8 +35,7 @@ public final class Leadership implements PendingProposals.Target {
             FitnessReports fitness,
             Batcher batcher,
             Forwarder forwarder,
-            LocalAdmission localAdmission,
-            CommandCheck check,
+            CommandIntake intake,
             PendingProposals proposals,
             PendingReads reads,
             LeaderCalls leaderCalls,
@@ -124,7 +122,7 @@ public final class Leadership implements PendingProposals.Target {
         promised = promisedNow;
         terms.update(leads ? TermTracker.tokenOf(current) : 0);
         parts.proposals().termChanged(terms.token());
-        parts.check().termChanged(terms.token());
+        parts.intake().termChanged();
         parts.leaderCalls().leaderChanged(leader);
         publish();
         parts.batcher().clear();
@@ -212,7 +210,7 @@ public final class Leadership implements PendingProposals.Target {
     @Override
     public void send(Command command, @Nullable ProposeCall<?> call) {
         if (leading) {
-            parts.localAdmission().add(command, call);
+            parts.intake().add(command, call);
         } else if (call == null || forwardedProposals.add(call)) {
             parts.forwarder().add(command, call, leader, clock.nowNanos());
         } else { // treat the command as dropped long ago, so that the next periodic retry resends it

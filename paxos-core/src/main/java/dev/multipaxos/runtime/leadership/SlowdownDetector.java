@@ -6,7 +6,7 @@ import dev.multipaxos.Slowdown;
 import dev.multipaxos.Slowdown.Cause;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Batcher;
-import dev.multipaxos.runtime.calls.Load;
+import dev.multipaxos.runtime.calls.Bottleneck;
 import dev.multipaxos.runtime.leadership.FitnessRules.Candidate;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.wire.Contact;
@@ -256,9 +256,9 @@ public final class SlowdownDetector {
     private void checkLoad() {
         long total = rejections.getAsLong();
         if (total > rejected) {
-            Load load = batcher.load(nowNanos);
+            Bottleneck cause = batcher.takeRefusalCause();
             String detail = "member " + self + " is overloaded, and has rejected " + total
-                    + " requests since it started" + (load.isOverloaded() ? ": " + load.describe() : "");
+                    + " requests since it started" + (cause == null ? "" : ": " + cause.describe());
             add(new Slowdown(self, Cause.OVERLOADED, detail), 0, EVENT_WINDOWS * rules.windowNanos());
         }
         rejected = total;

@@ -1,5 +1,7 @@
 package dev.multipaxos.runtime.loop;
 
+import org.jspecify.annotations.Nullable;
+
 /** One group's share of its host's request budget ({@link RequestBudget}). Thread-safe. */
 public final class GroupBudget extends RequestBudget {
 
@@ -14,12 +16,12 @@ public final class GroupBudget extends RequestBudget {
     }
 
     @Override
-    synchronized boolean acquire(int calls, long size, boolean usesReserve) {
+    synchronized boolean acquire(int calls, long size, boolean usesReserve, @Nullable Account sender) {
         if (closed) {
             return true; // the call will fail because the group has stopped
-        } else if (!super.acquire(calls, size, usesReserve)) {
+        } else if (!super.acquire(calls, size, usesReserve, sender)) {
             return false;
-        } else if (!hostBudget.acquire(calls, size, usesReserve)) {
+        } else if (!hostBudget.acquire(calls, size, usesReserve, sender)) {
             super.leave(calls, size);
             return false;
         }
@@ -35,6 +37,14 @@ public final class GroupBudget extends RequestBudget {
     }
 
     @Override
+    synchronized void addRemote(int calls, long size) {
+        if (!closed) {
+            super.addRemote(calls, size);
+            hostBudget.addRemote(calls, size);
+        }
+    }
+
+    @Override
     public void countShed(int calls) {
         super.countShed(calls);
         hostBudget.countShed(calls);
@@ -42,7 +52,7 @@ public final class GroupBudget extends RequestBudget {
 
     /** Gives back to the host's budget all capacity that the stopped group was still using. */
     public synchronized void close() {
-        leave(count(), bytes());
+        leaveAll();
         closed = true;
     }
 

@@ -1,9 +1,14 @@
 package dev.multipaxos.runtime.loop;
 
+import org.jspecify.annotations.Nullable;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 
-/** Limits the number and total size of the pending requests at a node. Thread-safe. */
+/**
+ * Limits the number and total size of the pending requests at a node. The callers are the node itself and the remote
+ * senders of commands, which each have an {@link Account}. So that no caller can lock out the others, the limits have
+ * a margin of an eighth, which a caller may use as long as it holds less than what remains free. Thread-safe.
+ */
 public sealed class RequestBudget permits GroupBudget {
 
     // Field updaters avoid separate atomic objects. That saves cache misses on a host, which has a budget for each of
@@ -24,10 +29,45 @@ public sealed class RequestBudget permits GroupBudget {
 
     private static final int RESERVED_BYTES = 64 << 10;
 
+    private static final int MARGIN_DIVISOR = 8;
+
+    /** The part of the budget that one remote sender holds. Owned by the event loop. */
+    public final class Account {
+        private int heldCount;
+        private long heldBytes;
+
+        /** Acquires capacity for commands, or returns false. A refusal is not counted, because a sender may retry. */
+        public boolean enter(int calls, long size, boolean usesReserve) {
+            boolean hasEntered = acquire(calls, size, usesReserve, this);
+            if (hasEntered) {
+                hold(calls, size);
+            }
+            return hasEntered;
+        }
+
+        public void leave(int calls, long size) {
+            RequestBudget.this.leave(calls, size);
+            hold(-calls, -size);
+        }
+
+        private void hold(int calls, long size) {
+            heldCount += calls;
+            heldBytes += size;
+            addRemote(calls, size);
+        }
+
+        public long bytes() {
+            return heldBytes;
+        }
+    }
+
     private final int countMax;
     private final long bytesMax;
     private volatile int count;
     private volatile long bytes;
+    // The part that the accounts hold.
+    private volatile int remoteCount;
+    private volatile long remoteBytes;
     private volatile long refusals;
     private volatile long rejected;
 
@@ -38,16 +78,16 @@ public sealed class RequestBudget permits GroupBudget {
 
     /** Acquires capacity for calls. Returns false, and acquires nothing, if there is not enough capacity. */
     public final boolean enter(int calls, long size) {
-        boolean hasEntered = acquire(calls, size, false);
+        boolean hasEntered = acquire(calls, size, false, null);
         if (!hasEntered) {
-            countRefused(calls);
+            REFUSALS.addAndGet(this, calls);
+            countShed(calls);
         }
         return hasEntered;
     }
 
-    /** Like {@link #enter}, for calls that do not fail if they are refused, because their sender repeats them. */
-    public final boolean enterRepeatable(int calls, long size) {
-        return acquire(calls, size, false);
+    public final Account newAccount() {
+        return new Account();
     }
 
     /**
@@ -55,21 +95,15 @@ public sealed class RequestBudget permits GroupBudget {
      * a renewal of a session, a membership change or an operator's request.
      */
     public final boolean enterReserved(long size) {
-        return acquire(1, size, true);
+        return acquire(1, size, true, null);
     }
 
     /** Like {@link #enter}, and like {@link #enterReserved} for priority calls. */
     public final boolean enter(int calls, long size, boolean isPriority) {
-        return isPriority ? acquire(calls, size, true) : enter(calls, size);
+        return isPriority ? acquire(calls, size, true, null) : enter(calls, size);
     }
 
-    /** Counts calls that were refused for lack of capacity. */
-    public final void countRefused(int calls) {
-        REFUSALS.addAndGet(this, calls);
-        countShed(calls);
-    }
-
-    /** Counts calls that were refused because they would have waited too long. */
+    /** Counts calls that were refused because of overload. */
     public void countShed(int calls) {
         REJECTED.addAndGet(this, calls);
     }
@@ -79,21 +113,44 @@ public sealed class RequestBudget permits GroupBudget {
         return rejected;
     }
 
-    /** {@return how many calls were refused so far for lack of capacity} */
+    /** {@return how many calls {@link #enter} has refused so far} */
     public final long refusals() {
         return refusals;
     }
 
-    boolean acquire(int calls, long size, boolean usesReserve) {
-        if (COUNT.addAndGet(this, calls) - (usesReserve ? RESERVED_CALLS : 0) > countMax) {
+    /** Acquires capacity for a remote sender, or for this node if {@code sender} is null. */
+    boolean acquire(int calls, long size, boolean usesReserve, @Nullable Account sender) {
+        long total = COUNT.addAndGet(this, calls);
+        long own = sender == null ? total - remoteCount : sender.heldCount + calls;
+        if (!fits(total, countMax, own, remoteCount, usesReserve ? RESERVED_CALLS : 0)) {
             COUNT.addAndGet(this, -calls);
             return false;
         }
-        if (BYTES.addAndGet(this, size) - (usesReserve ? RESERVED_BYTES : 0) > bytesMax) {
-            leave(calls, size);
+        total = BYTES.addAndGet(this, size);
+        own = sender == null ? total - remoteBytes : sender.heldBytes + size;
+        if (!fits(total, bytesMax, own, remoteBytes, usesReserve ? RESERVED_BYTES : 0)) {
+            COUNT.addAndGet(this, -calls);
+            BYTES.addAndGet(this, -size);
             return false;
         }
         return true;
+    }
+
+    private static boolean fits(long total, long max, long own, long remote, int reserve) {
+        long margin = max / MARGIN_DIVISOR;
+        // The reserve begins above the margin, which is in use only as far as remote senders hold anything.
+        return total - max <= Math.max(margin - own, reserve == 0 ? 0 : Math.min(margin, remote) + reserve);
+    }
+
+    synchronized void addRemote(int calls, long size) {
+        remoteCount += calls;
+        remoteBytes += size;
+    }
+
+    /** Releases everything, including the capacity that accounts hold. */
+    final void leaveAll() {
+        addRemote(-remoteCount, -remoteBytes);
+        leave(count, bytes);
     }
 
     /** Releases acquired capacity. */

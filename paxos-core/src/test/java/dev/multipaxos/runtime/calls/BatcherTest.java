@@ -149,48 +149,30 @@ class BatcherTest {
 
     @Test
     void remote_commands_release_their_budget_when_they_are_proposed_or_dropped() {
-        List<String> told = new ArrayList<>();
-        Batcher.Origin origin = new Batcher.Origin() {
-            @Override
-            public void proposed(int bytes) {
-                told.add("proposed " + bytes);
-            }
-
-            @Override
-            public void dropped(int bytes) {
-                told.add("dropped " + bytes);
-            }
-        };
+        RecordingFrame frame = new RecordingFrame(requestBudget.newAccount(), 0, false, 0);
         Bytes commands = Commands.encode(List.of(command(10), command(10)));
-        assertThat(requestBudget.enter(2, commands.length())).isTrue();
-        batcher.add(commands, 2, origin);
+        assertThat(frame.sender.enter(2, commands.length(), false)).isTrue();
+        batcher.add(commands, 2, frame);
         turn();
         assertThat(requestBudget.count()).isZero();
-        assertThat(requestBudget.enter(2, commands.length())).isTrue();
-        batcher.add(commands, 2, origin);
+        assertThat(frame.sender.enter(2, commands.length(), false)).isTrue();
+        batcher.add(commands, 2, frame);
         batcher.clear();
         assertThat(requestBudget.count()).isZero();
-        assertThat(told).containsExactly("proposed " + commands.length(), "dropped " + commands.length());
+        assertThat(frame.told).containsExactly("dropped 2");
+        assertThat(requestBudget.bytes()).isZero();
     }
 
     @Test
     void load_shedding_drops_remote_commands_and_keeps_local_ones() throws Exception {
-        List<Integer> dropped = new ArrayList<>();
-        Batcher.Origin origin = new Batcher.Origin() {
-            @Override
-            public void proposed(int bytes) {}
-
-            @Override
-            public void dropped(int bytes) {
-                dropped.add(bytes);
-            }
-        };
+        RecordingFrame frame = new RecordingFrame(requestBudget.newAccount(), 0, false, 0);
         Bytes commands = Commands.encode(List.of(command(10), command(10)));
-        assertThat(requestBudget.enter(2, commands.length())).isTrue();
-        batcher.add(commands, 2, origin);
+        assertThat(frame.sender.enter(2, commands.length(), false)).isTrue();
+        batcher.add(commands, 2, frame);
         batcher.add(command(10), null);
         batcher.shed();
-        assertThat(dropped).containsExactly(commands.length());
+        assertThat(frame.told).containsExactly("dropped 2");
+        assertThat(requestBudget.bytes()).isZero();
         assertThat(requestBudget.count()).isZero();
         turn();
         disk.settle();

@@ -8,37 +8,30 @@ import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class CommandQueueTest {
     private static final long MILLI = 1_000_000;
-    private static final long UNKNOWN = 0;
-
-    private record Sender(long timeoutNanos, boolean sheds) implements Batcher.Origin {
-        @Override
-        public void proposed(int bytes) {}
-
-        @Override
-        public void dropped(int bytes) {}
-    }
+    private static final int UNKNOWN = 0;
 
     private final List<String> refused = new ArrayList<>();
     private final RequestBudget requestBudget = new RequestBudget(1, 1);
-    private final CommandQueue queue = new CommandQueue(requestBudget, () -> false, run -> refused.add(text(run)));
+    private final CommandCosts costs = new CommandCosts();
+    private final CommandQueue queue = new CommandQueue(costs, run -> refused.add(text(run)), frame -> {});
+    private RequestBudget.Account sender = requestBudget.newAccount();
     private long nowNanos;
     private boolean sheds;
 
     private static String text(QueuedCommands entry) {
-        QueuedCommands.Run run = Objects.requireNonNull(entry.run());
+        QueuedCommands.Run run = entry.run();
         return run.kind() == Command.Kind.APPLY
                 ? run.session() + ":" + run.firstSequence() + "+" + entry.count()
                 : run.session() + ":" + run.kind();
     }
 
-    private void add(long timeoutNanos, List<Command> commands) {
-        queue.add(new QueuedCommands(Commands.encode(commands), commands.size(), new Sender(timeoutNanos, sheds)));
+    private void add(int timeoutMillis, List<Command> commands) {
+        queue.add(new QueuedCommands(Commands.encode(commands), commands.size(), new RecordingFrame(sender, timeoutMillis, sheds, nowNanos)));
         queue.review(0, nowNanos);
     }
 
@@ -55,8 +48,8 @@ class CommandQueueTest {
 
     private List<String> takeAll(int countMax) {
         List<String> taken = new ArrayList<>();
-        while (queue.peek(100 * MILLI, nowNanos) != null) {
-            taken.add(text(queue.take(countMax)));
+        for (QueuedCommands next; (next = queue.poll(countMax, 1 << 20, 100 * MILLI, nowNanos)) != null; ) {
+            taken.add(text(next));
         }
         assertThat(queue.bytes()).isZero();
         return taken;
@@ -72,13 +65,12 @@ class CommandQueueTest {
 
     @Test
     void a_refusal_names_only_the_commands_whose_time_has_run_out() {
-        add(1_000 * MILLI, work(5, 1, 1, 2, 4, 5));
-        add(2_000 * MILLI, work(5, 1, 6, 7));
+        add(1_000, work(5, 1, 1, 2, 4, 5));
+        add(2_000, work(5, 1, 6, 7));
         pass(950);
 
         assertThat(takeAll(10)).containsExactly("5:6+2");
         assertThat(refused).containsExactly("5:1+2", "5:4+2");
-        assertThat(requestBudget.rejected()).isEqualTo(4);
     }
 
     @Test
@@ -99,73 +91,66 @@ class CommandQueueTest {
         add(UNKNOWN, work(5, 1, 3));
         add(UNKNOWN, List.of(new Command(Command.Kind.CLOSE, 5, 0, 1, Bytes.EMPTY)));
         add(UNKNOWN, List.of(new Command(Command.Kind.KEEP_ALIVE, 6, 0, 1, Bytes.EMPTY)));
-        add(UNKNOWN, work(7, 1, 1));
-        add(UNKNOWN, work(7, 1, 2, 3));
-        add(UNKNOWN, work(8, 1, 1, 2)); // The budget is used up.
 
-        assertThat(takeAll(10)).containsExactly("6:KEEP_ALIVE", "7:1+1", "7:2+2", "5:1+2", "5:3+1", "5:CLOSE", "8:1+2");
+        assertThat(takeAll(10)).containsExactly("6:KEEP_ALIVE", "5:1+2", "5:3+1", "5:CLOSE");
     }
 
-    /** Applies 100 commands per second and offers twice as many in session 5, until the queue is overloaded. */
-    private void overload() {
-        for (long sequence = 1; !queue.load(nowNanos).isOverloaded(); sequence += 2) {
-            add(4_000 * MILLI, work(5, 1, sequence, sequence + 1));
-            nowNanos += 10 * MILLI;
-            queue.take(1);
-            queue.review(1, nowNanos);
-            queue.publish(new LogPacer(), 0, nowNanos);
-        }
+    @Test
+    void sessions_get_turns_of_equal_time() {
+        add(UNKNOWN, work(5, 1, 1, 2, 3));
+        pass(50);
+        costs.add(5, 7 * MILLI);
+        costs.add(6, 3 * MILLI);
+        add(UNKNOWN, work(6, 1, 1, 2, 3, 4, 5));
+
+        assertThat(takeAll(10)).containsExactly("5:1+1", "6:1+1", "6:2+1", "5:2+1", "6:3+1", "6:4+1", "5:3+1", "6:5+1");
     }
 
-    /** Applies 100 commands per second for 2 s, while session 5 sends one command in each of the given intervals. */
-    private void serveSheddingSession(int firstSequence, int everyMillis) {
+    @Test
+    void a_late_command_counts_only_against_its_own_session_and_no_longer_timeouts() {
+        add(8_000, work(5, 1, 1));
+        pass(500);
+        add(10_000, work(5, 1, 2));
+        add(8_000, work(5, 1, 3));
+        add(8_000, work(6, 1, 1));
+        pass(1_000);
+        add(8_000, work(5, 1, 4));
+        pass(6_450);
+
+        assertThat(takeAll(10)).containsExactlyInAnyOrder("5:2+1", "5:4+1", "6:1+1");
+        assertThat(refused).containsExactly("5:1+1", "5:3+1");
+    }
+
+    @Test
+    void an_overloaded_session_shortens_only_its_own_queue_and_spares_longer_timeouts() {
+        add(10_000, work(5, 1, 1));
+        add(4_000, work(5, 1, 2, 3));
+        add(4_000, work(6, 1, 1));
+        pass(150);
+        add(4_000, work(5, 1, 4));
+        pass(150);
         sheds = true;
-        for (int millis = 0; millis < 2_000; millis += 10) {
-            if (millis % everyMillis == 0) {
-                add(10_000 * MILLI, work(5, 1, firstSequence + millis / everyMillis));
-            }
-            nowNanos += 10 * MILLI;
-            queue.take(1);
-            queue.review(1, nowNanos);
-        }
+        add(3_990, work(5, 1, 5));
+
+        assertThat(takeAll(10)).containsExactlyInAnyOrder("5:1+1", "5:4+1", "5:5+1", "6:1+1");
+        assertThat(refused).containsExactly("5:2+2");
     }
 
     @Test
-    void a_sender_that_sheds_because_of_its_long_queue_here_starts_an_overload() {
-        add(10_000 * MILLI, work(5, 1, LongStream.rangeClosed(1, 400).toArray()));
+    void a_sender_that_names_a_foreign_session_does_not_affect_its_commands() {
+        add(4_000, work(5, 1, 1, 2));
+        pass(300);
+        sender = requestBudget.newAccount();
+        sheds = true;
+        add(4_000, work(5, 9, 9));
 
-        serveSheddingSession(401, 10);
-
-        assertThat(queue.count()).isLessThanOrEqualTo(21);
-    }
-
-    @Test
-    void a_sender_that_sheds_for_another_reason_does_not_end_the_burst_of_another_session() {
-        add(10_000 * MILLI, work(6, 1, LongStream.rangeClosed(1, 400).toArray()));
-
-        serveSheddingSession(1, 100);
-
-        assertThat(refused).isEmpty();
-    }
-
-    @Test
-    void the_resent_commands_of_one_session_do_not_take_the_share_of_another() {
-        overload();
-        for (int i = 0; i < 100; i++) {
-            add(4_000 * MILLI, work(5, 1, 1));
-        }
-        refused.clear();
-
-        add(4_000 * MILLI, work(6, 1, 1, 2, 3, 4, 5, 6, 7, 8));
-        add(4_000 * MILLI, work(6, 1, 9, 10, 11, 12, 13, 14, 15, 16, 17));
-
-        assertThat(refused).isEmpty();
+        assertThat(takeAll(10)).containsExactlyInAnyOrder("5:1+2", "5:9+1");
     }
 
     @Test
     void a_pause_of_the_state_machine_is_no_overload() {
         for (long sequence = 1; sequence < 2_000; sequence += 2) {
-            add(10_000 * MILLI, work(5, 1, sequence, sequence + 1));
+            add(10_000, work(5, 1, sequence, sequence + 1));
             pass(8);
         }
 

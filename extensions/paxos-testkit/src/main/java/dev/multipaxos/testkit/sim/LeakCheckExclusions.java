@@ -36,7 +36,7 @@ final class LeakCheckExclusions {
             runtime.snapshot.SnapshotReceiver executed
             runtime.snapshot.SnapshotRetry offered
             runtime.leadership.TermTracker token
-            session.ClientSession floor id next
+            session.ClientSession floor id next results takenResults
             storage.format.GroupIndex *
             storage.journal.Journal *
             storage.format.BatchSummary *
@@ -94,8 +94,7 @@ final class LeakCheckExclusions {
             runtime.peer.SentSlots *
             # overload control: limits, measurements and event counts. Queued and pending commands must return to zero.
             runtime.calls.ByteWindow bytesMax slowerCount
-            runtime.calls.CallerQueue budgetRefusals
-            runtime.calls.CommandQueue budgetRefusals
+            session.OverloadRule budgetRefusals credit latePeriods offered resultsToRecover served
             runtime.calls.LogPacer commandsMax history
             runtime.calls.PendingReads requestedLeader
             runtime.execution.ApplyProgress commands slot
@@ -125,7 +124,7 @@ final class LeakCheckExclusions {
             # known peers and the state that they reported
             core.Configuration sets
             runtime.leadership.Leadership leader
-            runtime.calls.CommandCheck term
+            runtime.calls.Forwarder senders
             runtime.calls.LeaderCalls leader runs voters
             runtime.calls.ServiceRequestHandler disconnections
             runtime.group.PeerMessageDispatcher sender
@@ -173,7 +172,6 @@ final class LeakCheckExclusions {
             transport.netty.client.SubmitPacer bytesMax lastSequence
             transport.netty.client.Servers members
             transport.netty.client.connect.Reachability gateways histories
-            session.CallerOverload floor
             transport.netty.client.GroupClient queued
             transport.netty.io.LazyPoolAllocator unpooledBuffers
             runtime.group.PeerMessageDispatcher refused requests

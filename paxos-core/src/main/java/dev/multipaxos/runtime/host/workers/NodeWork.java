@@ -35,7 +35,7 @@ public final class NodeWork {
         this.pooledGroup = pooledGroup;
         this.node = node;
         this.apply = applying.task(pooledGroup, this::apply);
-        this.check = checking.task(pooledGroup, node.check()::workOff);
+        this.check = checking.task(pooledGroup, this::check);
         this.catchUp = pools.catchUp().task(pooledGroup, this::catchUp);
         this.transfer = pools.transfer().task(pooledGroup, this::transfer);
     }
@@ -103,6 +103,13 @@ public final class NodeWork {
         } finally {
             executingSinceNanos = 0;
             scheduleSnapshot(); // Even after a failure, a captured snapshot must be released.
+        }
+    }
+
+    private void check() {
+        node.check().workOff();
+        if (!stopped && node.check().hasWork()) {
+            check.scheduleNow();
         }
     }
 

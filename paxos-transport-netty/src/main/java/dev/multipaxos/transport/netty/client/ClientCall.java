@@ -1,12 +1,12 @@
 package dev.multipaxos.transport.netty.client;
 
+import dev.multipaxos.session.OverloadRule;
 import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.service.ConnectionPin;
-import dev.multipaxos.session.NumberedCall;
 import dev.multipaxos.session.PriorityCalls;
 import dev.multipaxos.util.CompletedReads;
 import dev.multipaxos.util.RetryGuard;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <R> the result type
  */
-public final class ClientCall<R> extends PendingCall<R> implements NumberedCall {
+public final class ClientCall<R> extends PendingCall<R> implements OverloadRule.Call {
 
     /**
      * What a call asks for.
@@ -101,6 +101,7 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
 
     private boolean isUnconfirmed;
     private long unconfirmedSinceNanos;
+    private long queuedNanos;
     private long sentNanos;
     private volatile boolean unwanted;
 
@@ -167,6 +168,20 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
 
     private static ReadTerms termsOf(Freshness freshness) {
         return ReadTerms.of(freshness.consistency().name(), freshness.afterSlot(), freshness.ageNanos());
+    }
+
+    void queued(long now) {
+        queuedNanos = now;
+    }
+
+    @Override
+    public long queuedNanos() {
+        return queuedNanos;
+    }
+
+    @Override
+    public long timeoutNanos() {
+        return deadlineNanos - queuedNanos;
     }
 
     public boolean isWatch() {

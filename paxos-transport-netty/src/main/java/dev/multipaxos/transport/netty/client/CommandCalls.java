@@ -1,9 +1,10 @@
 package dev.multipaxos.transport.netty.client;
 
+import java.util.Deque;
+import dev.multipaxos.session.OverloadRule;
 import dev.multipaxos.Limits;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.session.CallerOverload;
 import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.session.PriorityCalls;
 import dev.multipaxos.session.ResendWindow;
@@ -13,7 +14,6 @@ import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.client.ClientMessage;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -36,9 +36,9 @@ public final class CommandCalls {
     private final Route link;
     private final SubmitFrames frames;
     private final ResponseWindow window;
-    private final CallerOverload overload;
+    private final OverloadRule<ClientCall<?>> overload;
     private final SubmitPacer pacer = new SubmitPacer();
-    private final ArrayDeque<ClientCall<?>> waiting = new ArrayDeque<>(1);
+    private final Deque<ClientCall<?>> waiting;
 
     private final boolean isPriority;
     private final ClientSession<ClientCall<?>> session;
@@ -80,13 +80,6 @@ public final class CommandCalls {
     /** The number of checks that have found dropped commands since the last result. */
     private int quietResends;
 
-    /** Whether a command was refused for overload, or has expired unsent, since the last check for timeouts. */
-    private boolean wasOverloaded;
-
-    // While the queue of waiting commands stands, the position of its last command at a recent time, and that time.
-    private long markedPosition;
-    private long markedNanos;
-
     private @Nullable Runnable onSessionClosed;
 
     CommandCalls(Route link, SubmitFrames frames, ResponseWindow window, boolean isPriority, long now) {
@@ -94,7 +87,8 @@ public final class CommandCalls {
         this.session = new ClientSession<>(isPriority ? PriorityCalls.WINDOW : Limits.SESSION_WINDOW);
         this.resends = new ResendWindow(session);
         this.resultsNanos = now;
-        this.overload = new CallerOverload(now);
+        this.overload = new OverloadRule<>(session, call -> call.fail(OverloadRule.refusal()), now);
+        this.waiting = overload.unnumbered();
         this.window = window;
         this.link = link;
         this.frames = frames;
@@ -108,8 +102,9 @@ public final class CommandCalls {
         return waiting.isEmpty() && session.floor() == session.next();
     }
 
-    public void add(ClientCall<?> call) {
-        waiting.add(call);
+    public void add(ClientCall<?> call, long now) {
+        call.queued(now);
+        overload.offer(call);
     }
 
     /** Sends as many commands as possible. Returns false if the write queue could not accept all of them. */
@@ -142,7 +137,6 @@ public final class CommandCalls {
             }
         }
         pacer.onFloor(session.floor(), now);
-        refuseLate(now);
         // Flow control counts every command from the floor on, because their results all use memory in the cluster.
         while (session.hasCapacity()
                 && !waiting.isEmpty()
@@ -156,23 +150,7 @@ public final class CommandCalls {
                 return false;
             }
         }
-        if (waiting.isEmpty()) {
-            pacer.onDrained();
-        }
         return endFrame();
-    }
-
-    /** Refuses the commands that have waited for the link for so long that they would miss their deadline. */
-    private void refuseLate(long now) {
-        while (!waiting.isEmpty() && pacer.isTooLate(waiting.element().deadlineNanos - now, now)) {
-            waiting.remove().fail(overloaded());
-            wasOverloaded = true;
-        }
-    }
-
-    private static PaxosException overloaded() {
-        return new PaxosException.Overloaded("commands arrive faster than the link to the leader carries them or the"
-                + " group executes them; the command was not executed, try again later or send fewer commands");
     }
 
     /**
@@ -201,14 +179,15 @@ public final class CommandCalls {
     }
 
     private boolean send(ClientCall<?> call, long now) {
-        if (frames.isFullFor(call.payload.length()) && !endFrame()) {
+        boolean sheds = call.submissions() == 0 && overload.sheds(call);
+        if (frames.endsBefore(call.payload.length(), sheds) && !endFrame()) {
             resend = true;
             return false;
         }
         frames.add(
                 new Command(Command.Kind.APPLY, session.id(), call.sequence(), session.floor(), call.payload),
                 call.deadlineNanos - now,
-                markedPosition != 0 && now - markedNanos <= CallerOverload.WAIT_NANOS_MAX);
+                sheds);
         if (call.sequence() == session.floor()) {
             session.keepAlives().onAcknowledged();
         }
@@ -292,6 +271,10 @@ public final class CommandCalls {
                 pacer.onResult(result.sequence(), now);
                 if (result.status() == ClientMessage.Status.UNKNOWN) {
                     session.keepAlives().postpone(now);
+                } else if (result.status() == ClientMessage.Status.OVERLOADED) {
+                    overload.onRefused(now);
+                } else {
+                    overload.onServed(1, now);
                 }
                 ClientCall<?> call = session.find(result.sequence());
                 if (call != null) {
@@ -317,7 +300,6 @@ public final class CommandCalls {
                 call.succeed(result.payload(), link.hostedGroup(), slot);
             }
             case OVERLOADED -> {
-                wasOverloaded = true;
                 if (onlyTry) {
                     fail(
                             call,
@@ -566,26 +548,6 @@ public final class CommandCalls {
             }
         });
         quietResends += resend && !wasResending ? 1 : 0;
-        shedWaiting(now);
-    }
-
-    /** Refuses the commands that wait in a standing queue, where they would only use up their time. */
-    private void shedWaiting(long now) {
-        if (wasOverloaded) {
-            wasOverloaded = false;
-            overload.onRefused(now);
-        }
-        if (waiting.isEmpty()
-                || !overload.isStanding(session.floor(), waiting.element().budgetRefusals(), now)) {
-            markedPosition = 0;
-        } else if (markedPosition == 0 || now - markedNanos >= CallerOverload.WAIT_NANOS_MAX / 2) {
-            while (!waiting.isEmpty() && waiting.element().position <= markedPosition) {
-                waiting.remove().fail(overloaded());
-                overload.onRefused(now);
-            }
-            markedPosition = waiting.isEmpty() ? 0 : waiting.getLast().position;
-            markedNanos = now;
-        }
     }
 
     /**
@@ -604,17 +566,6 @@ public final class CommandCalls {
             return now - sentNanos > backoffNanos || quietNanos > Backoff.delay(retryNanos, longestNanos, quietResends);
         }
         return quietNanos > Math.min(longestNanos, Math.max(backoffNanos, (call.deadlineNanos - sentNanos) / 2));
-    }
-
-    /** Like {@link #removeIf}, for a predicate that ends the calls whose deadline has passed. */
-    void expire(Predicate<ClientCall<?>> expires, long now) {
-        int before = waiting.size();
-        long floorBefore = session.floor();
-        removeIf(expires);
-        wasOverloaded |= waiting.size() < before;
-        if (!waiting.isEmpty() && (waiting.size() < before || session.floor() > floorBefore)) {
-            pacer.onExpired(now);
-        }
     }
 
     /** Removes the calls for which the predicate returns true. The predicate must end those calls. */

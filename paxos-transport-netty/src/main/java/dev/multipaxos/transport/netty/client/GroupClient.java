@@ -141,14 +141,14 @@ public final class GroupClient {
             return;
         }
         if (call.isPriority) {
-            prioritySession().add(call);
+            prioritySession().add(call, connector.nanoTime());
             return;
         }
         if (!locator.keepsSession() && isIdle(commands)) {
             replaceOrdinarySession();
             onSessionAbandoned();
         }
-        commands.add(call);
+        commands.add(call, connector.nanoTime());
     }
 
     private CommandCalls prioritySession() {
@@ -306,7 +306,7 @@ public final class GroupClient {
     /** Fails the calls whose deadline has passed. */
     void expire(long now) {
         Predicate<ClientCall<?>> expires = call -> expire(call, now, locator.leader());
-        sessions.forEach(session -> session.expire(expires, now));
+        sessions.forEach(session -> session.removeIf(expires));
         queries.removeIf(expires);
         locator.removeDivertedIf(expires);
         nearestReads.removeIf(call -> expire(call, now, locator.nearest()));
@@ -417,7 +417,7 @@ public final class GroupClient {
                 call.fail(new PaxosException.OutcomeUnknown("group \"" + call.group
                         + "\" was removed; it may have executed the command before its removal"));
             } else {
-                (call.isPriority ? prioritySession() : commands).add(call);
+                (call.isPriority ? prioritySession() : commands).add(call, connector.nanoTime());
             }
             return true;
         };

@@ -35,7 +35,7 @@ public abstract class PendingCall<T> extends ClientFuture<T> {
     abstract T result();
 
     /** {@return how many calls the budget of this call's client has refused} */
-    long budgetRefusals() {
+    public long budgetRefusals() {
         return budget.refusals();
     }
 

@@ -36,15 +36,15 @@ public final class SubmitFrames {
         return lastId + 1;
     }
 
-    /** {@return whether the current frame is too full for a command of this size} */
-    boolean isFullFor(int payloadBytes) {
-        return bytes > 0 && bytes + Commands.OVERHEAD_BYTES + payloadBytes > commandsBytesMax;
+    /** {@return whether the current frame must end before a command is added} */
+    boolean endsBefore(int payloadBytes, boolean isShedding) {
+        return bytes > 0 && (bytes + Commands.OVERHEAD_BYTES + payloadBytes > commandsBytesMax || isShedding != sheds);
     }
 
     /**
      * Adds a command of the application, which has the given time left until its deadline.
      *
-     * @param isShedding whether the client is refusing further commands, because they would wait too long
+     * @param isShedding whether the session is overloaded for the command's timeout
      */
     void add(Command command, long leftNanos, boolean isShedding) {
         sheds = isShedding;

@@ -41,7 +41,6 @@ final class SubmitPacer {
     private long latencyNanos;
     private long tookNanos; // the time that the last delivered flight took
     private long deliveredNanos; // valid if tookNanos is not 0
-    private boolean hasMissedDeadline;
 
     /** Counts a command, unless it is a copy of a command that was already counted. */
     void onSent(long sequence, int bytes, long leftNanos, long now) {
@@ -113,30 +112,11 @@ final class SubmitPacer {
         return flightBytes + looseBytes >= bytesMax || now - first.sentNanos() > 2 * targetNanos(first);
     }
 
-    /** Handles a missed deadline while commands wait. It shows an overload only if the link is full and delivers. */
-    void onExpired(long now) {
-        hasMissedDeadline |= tookNanos > 0 && now - deliveredNanos <= tookNanos && isFull(now);
-    }
-
-    /** Records that no command waits. An overload is over once the link is almost empty too. */
-    void onDrained() {
-        hasMissedDeadline &= flightBytes >= BYTES_MIN;
-    }
-
-    /**
-     * {@return whether a waiting command with this much time left should be refused} A prediction may be wrong, so
-     * nothing is refused until a command has really missed its deadline.
-     */
-    boolean isTooLate(long leftNanos, long now) {
-        return hasMissedDeadline && now - deliveredNanos <= tookNanos && leftNanos < tookNanos * 3 / 2;
-    }
-
     /** Forgets the commands in transit, because they will be sent again or have failed. */
     void clear() {
         flights.clear();
         flightBytes = 0;
         looseBytes = 0;
         lastSequence = 0;
-        hasMissedDeadline = false;
     }
 }

@@ -51,6 +51,9 @@ class CostlyMachine implements StateMachine<Bytes, Long> {
         @Override
         public Bytes admit(Sender sender, Bytes command) {
             cluster.admitCalls++;
+            if (cluster.admitMicros > 0) {
+                SuspendableThread.spend(cluster.admitMicros);
+            }
             if (command.toByteBuffer().getInt() % cluster.refusedEvery == cluster.refusedEvery - 1) {
                 throw new PaxosException.NotExecuted("not valid");
             }
@@ -74,7 +77,7 @@ class CostlyMachine implements StateMachine<Bytes, Long> {
 
     @Override
     public Long apply(Context at, Bytes command) {
-        process.spendApplyTime();
+        process.spendApplyTime(process.cluster.costFactor.applyAsInt(command.length()));
         count++;
         process.cluster.onApplied(ByteBuffer.wrap(command.array()).getInt(command.offset()), count);
         process.cluster.onProgress(process.id(), group, count);

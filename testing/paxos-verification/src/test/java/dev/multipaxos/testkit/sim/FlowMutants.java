@@ -124,8 +124,8 @@ final class FlowMutants {
                                 "calls/CommandQueue",
                                 "OVERLOADED_BUT_LOGGED",
                                 "the leader proposes a forwarded command that it has refused as overloaded",
-                                "uncount(entry);\n        refuse(now, entry);",
-                                "refuse(now, entry);\n        enqueue(now, entry, nowNanos);")
+                                "refuser.accept(uncount(entry));",
+                                "refuser.accept(entry);\n        urgent.add(entry);")
                         .foundBy(OVERLOAD
                                 + "a_refused_command_is_never_applied_although_frames_are_lost_and_leaders_change"),
                 Mutant.runtime(
@@ -140,16 +140,16 @@ final class FlowMutants {
                                 "client/CommandCalls",
                                 "CLIENT_RETRY_IS_OVERLOADED",
                                 "a client reports a refused retry as overloaded although the first copy is in the log",
-                                "wasOverloaded = true;\n                if (onlyTry) {",
-                                "wasOverloaded = true;\n                if (true) {")
+                                "case OVERLOADED -> {\n                if (onlyTry) {",
+                                "case OVERLOADED -> {\n                if (true) {")
                         .foundBy("transport.netty.OverloadedRetryTest."
                                 + "a_command_whose_first_copy_is_in_the_log_outlasts_the_refusal_of_its_retry"),
-                Mutant.runtime(
-                                "calls/OverloadDetector",
+                Mutant.session(
+                                "OverloadRule",
                                 "BURST_IS_OVERLOAD",
-                                "the leader refuses a burst whose commands would meet their deadlines",
-                                "failed * APPLIED_PER_FAILURE > applied && ",
-                                "")
+                                "a caller refuses a burst whose commands would meet their deadlines",
+                                "oldestWaitNanos >= timeoutNanos / 2 && count > (double) served * timeoutNanos",
+"count > (double) served * PERIOD_NANOS")
                         .foundBy(OVERLOAD + "a_short_surge_that_fits_its_deadlines_completes"));
     }
 

@@ -23,8 +23,8 @@ final class LeakMutants {
                         "calls/Batcher",
                         "BATCHED_BYTES_NOT_GIVEN_BACK",
                         "proposing a command from a client or another node leaks one byte of the request budget",
-                        "requestBudget.leave(chunk.count(), chunk.bytes());\n" + "            origin.proposed",
-                        "requestBudget.leave(chunk.count(), chunk.bytes() - 1);\n" + "            origin.proposed"),
+                        "chunk.bytes());\n        }\n    }",
+"chunk.bytes() - 1);\n        }\n    }"),
                 runtime(
                         "calls/ClientQueries",
                         "QUERY_KEEPS_A_BYTE",
@@ -32,12 +32,12 @@ final class LeakMutants {
                         "taken.leave(1, bytes);",
                         "taken.leave(1, bytes - 1);"),
                 runtime(
-                        "calls/Forwarder",
+                        "calls/CommandIntake",
                         "REFUSED_FORWARD_KEEPS_ITS_ROOM",
                         "commands that are forwarded to a node that does not lead never release their"
                                 + " request budget",
-                        "leads ? size - pieces.bytes() : size",
-                        "leads ? size - pieces.bytes() : 0"),
+                        "leave(pieces.checked(), bytes)",
+                        "leave(pieces.checked(), 0)"),
                 runtime(
                         "calls/ClientService",
                         "CLOSED_CLIENT_KEPT",

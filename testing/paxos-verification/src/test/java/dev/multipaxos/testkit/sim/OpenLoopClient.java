@@ -1,11 +1,17 @@
 package dev.multipaxos.testkit.sim;
 
+import org.jspecify.annotations.Nullable;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntSupplier;
 
 /** Proposes commands at a given rate, to all groups in turn. It keeps sending when responses are late. */
 final class OpenLoopClient {
+
+    /** The deadline of the commands; null for that of the cluster. */
+    @Nullable
+    Duration deadline;
 
     private final ResourceCluster cluster;
     private final IntSupplier member;
@@ -37,7 +43,7 @@ final class OpenLoopClient {
         dueAt += (0.5 + cluster.random.nextDouble()) * 1e6 / perSecond;
         cluster.after((long) dueAt - cluster.now(), () -> {
             if (perSecond > 0) {
-                calls.add(cluster.propose(member.getAsInt(), calls.size() % cluster.groups(), commandBytes));
+                calls.add(cluster.propose(member.getAsInt(), calls.size() % cluster.groups(), commandBytes, deadline == null ? cluster.deadline : deadline));
                 plan();
             }
         });

@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit.sim;
 
+import java.util.function.IntUnaryOperator;
 import static dev.multipaxos.testkit.sim.Checks.check;
 import static java.util.Objects.requireNonNull;
 
@@ -49,6 +50,8 @@ final class ResourceCluster extends SimulatedCluster<ResourceProcess> {
     LongToIntFunction resultBytes = position -> Long.BYTES;
 
     long admitCalls;
+    long admitMicros; // takes effect only while apply has a cost
+    IntUnaryOperator costFactor = commandBytes -> 1; // multiplies the cost of apply
 
     Duration deadline = timing.callDeadline();
 
@@ -223,13 +226,17 @@ final class ResourceCluster extends SimulatedCluster<ResourceProcess> {
 
     // ---- calls
 
-    @SuppressWarnings("FutureReturnValueIgnored") // The callback records the outcome.
     Calls.Call propose(int member, int group, int commandBytes) {
+        return propose(member, group, commandBytes, deadline);
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // The callback records the outcome.
+    Calls.Call propose(int member, int group, int commandBytes, Duration timeout) {
         Calls.Call call = new Calls.Call(now());
         calls.add(call);
         Bytes command = CostlyMachine.command(calls.size() - 1, commandBytes);
         // whenComplete would create another exception for each failure.
-        node(member).propose(group, command, deadline).handle((position, failure) -> {
+        node(member).propose(group, command, timeout).handle((position, failure) -> {
             call.endedAt = now();
             if (failure != null) {
                 Throwable cause = failure instanceof CompletionException ? requireNonNull(failure.getCause()) : failure;

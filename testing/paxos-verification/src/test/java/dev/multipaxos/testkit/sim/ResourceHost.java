@@ -64,6 +64,8 @@ final class ResourceHost extends ResourceProcess {
             if (pool.name().equals("apply")) {
                 addApplyThread(pool::hasWork, pool::work);
                 addApplyThread(pool::hasWork, pool::work);
+            } else if (pool.name().equals("check")) {
+                addApplyThread(pool::hasWork, pool::work);
             } else {
                 addThread(STEP_MICROS, pool::hasWork, pool::work);
             }

@@ -144,14 +144,14 @@ abstract class ResourceProcess extends SimulatedProcess {
     }
 
     /** Called by a state machine for each command. */
-    final void spendApplyTime() {
+    final void spendApplyTime(int factor) {
         boolean isRunning = true;
         while (applyMicros == FOREVER && isRunning) {
             isRunning = SuspendableThread.spend(POLL_MICROS);
         }
         if (applyMicros > 0) {
             wakeLoop(); // The previous commands may have produced work for the other threads.
-            SuspendableThread.spend(applyMicros);
+            SuspendableThread.spend(factor * applyMicros);
         }
     }
 

@@ -193,16 +193,12 @@ final class RuntimeMutants {
                         "        forward = inForward;\n        submissions++;\n",
                         "        forward = inForward;\n"),
                 runtime(
-                        "calls/Forwarder",
+                        "calls/Batcher",
                         "REFUSED_AND_PROPOSED",
                         "a leader proposes a follower's forwarded commands, but tells the follower that they were"
                                 + " rejected",
-                        "public void proposed(int proposedBytes) {}",
-                        """
-                        public void proposed(int proposedBytes) {
-                                    outbox.send(from, new ControlMessage.ForwardRefused(id, false, 0));
-                                }\
-                        """),
+                        "leave(chunk, nowNanos);",
+"leave(chunk, nowNanos); if (chunk.frame() != null) chunk.frame().onDropped(chunk.count());"),
                 runtime(
                         "calls/ProposeCall",
                         "OWN_CALL_NEVER_LEFT",
@@ -214,7 +210,7 @@ final class RuntimeMutants {
                         "DROPPED_AND_PROPOSED",
                         "a leader steps down and reports its queued commands as dropped, but proposes them when it"
                                 + " leads again",
-                        "waiting.clear(this::drop);",
+                        "waiting.removeIf(chunk -> true, Batcher::drop);",
                         "waiting.removeIf(chunk -> { drop(chunk); return false; }, chunk -> {});"),
                 runtime(
                         "calls/ClientService",
@@ -224,13 +220,13 @@ final class RuntimeMutants {
                                     send(client, results);
                                     return;
                                 }
-                                BatchSplitter\
+                                Permitted\
                         """,
                         """
                                     send(client, results);
                                     commands.rewind();
                                 }
-                                BatchSplitter\
+                                Permitted\
                         """),
                 runtime(
                         "calls/ClientQueries",

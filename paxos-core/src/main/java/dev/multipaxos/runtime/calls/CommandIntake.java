@@ -1,0 +1,130 @@
+package dev.multipaxos.runtime.calls;
+
+import dev.multipaxos.runtime.execution.Execution;
+import dev.multipaxos.wire.Command;
+import dev.multipaxos.wire.CommandReader;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes the commands that reach a leader through the {@link CommandCheck} to the {@link Batcher}. Commands bypass the
+ * check thread if their check runs no application code. Owned by the event loop, except for {@link Check#perform}.
+ */
+public final class CommandIntake {
+    private final CommandAdmission<?> admission;
+    private final Execution<?, ?> execution;
+    private final CommandCheck check;
+    private final Batcher batcher;
+    private final PendingProposals proposals;
+    private final long localBytesMax;
+    // The size of the local commands that wait for a decision. It includes the commands of expired calls, which no
+    // longer count against the request budget.
+    private long localBytes;
+    private Check current = new Check(); // of this node's current term as leader
+
+    public CommandIntake(
+            CommandAdmission<?> admission,
+            Execution<?, ?> execution,
+            CommandCheck check,
+            Batcher batcher,
+            PendingProposals proposals,
+            long localBytesMax) {
+        this.admission = admission;
+        this.execution = execution;
+        this.check = check;
+        this.batcher = batcher;
+        this.proposals = proposals;
+        this.localBytesMax = localBytesMax;
+        batcher.refuseLocalCallsBy(proposals::onOverloaded);
+    }
+
+    /** Invalidates the checks in progress, because the leader or its ballot has changed. */
+    public void termChanged() {
+        current = new Check();
+    }
+
+    /** Adds a local command. The call is null for a command that manages the session. */
+    public void add(Command command, @Nullable ProposeCall<?> call) {
+        if (command.kind() == Command.Kind.OPEN && admission.guard().refusesSession()) {
+            return; // It is sent again, like a command that was lost.
+        }
+        if (call == null || !admission.isEnabled()) {
+            batcher.add(command, call);
+        } else if (localBytes > (call.isPriority() ? 2 : 1) * localBytesMax) {
+            proposals.withdraw(call, "too many commands are waiting for admit (Limits.memoryBytes)");
+        } else {
+            QueuedCommands entry = new QueuedCommands(command, call);
+            localBytes += entry.bytes();
+            call.inBatcher();
+            check.add(entry, current);
+        }
+    }
+
+    /** Adds the commands of a frame, which were already counted against their sender's account. */
+    void add(CommandReader commands, CommandFrame frame, boolean needsAuthorizer, int leader) {
+        int bytes = commands.commands().length();
+        if (needsAuthorizer || admission.isEnabled() || !execution.hasFastDecode()) {
+            check.add(new QueuedCommands(commands.commands(), commands.count(), frame), current);
+        } else {
+            enter(frame, bytes, BatchSplitter.of(commands, batcher.batchBytes(), frame.validator), true, leader);
+        }
+    }
+
+    private void enter(CommandFrame frame, int bytes, BatchSplitter pieces, boolean leading, int leader) {
+        if (!frame.onChecked(pieces, leading, leader)) {
+            frame.sender.leave(pieces.checked(), bytes);
+            return;
+        }
+        frame.sender.leave(pieces.refused().size(), bytes - pieces.bytes());
+        for (BatchSplitter.Refused refused : pieces.refused()) {
+            if (frame.isAuthorized()) {
+                batcher.skip(refused.session(), refused.sequence(), refused.acknowledgedBelow());
+            }
+        }
+        for (BatchSplitter.Piece piece : pieces.pieces()) {
+            batcher.add(piece.commands(), piece.count(), frame);
+        }
+    }
+
+    private void enter(Command command, ProposeCall<?> call, CommandAdmission.Decision decision) {
+        String refusal = decision.refusal();
+        if (refusal != null) {
+            proposals.onRejected(call, refusal);
+        }
+        if (refusal != null || call.isDone()) {
+            batcher.skip(command.session(), command.sequence(), command.acknowledgedBelow());
+        } else {
+            batcher.add(command.withPayload(decision.payload()), call);
+        }
+    }
+
+    /** Checks the commands of one term. After that term, their senders resend them to the next leader. */
+    private final class Check implements CommandCheck.Checker {
+        @Override
+        public CommandCheck.Result perform(QueuedCommands part) {
+            CommandFrame frame = part.frame();
+            if (frame != null) {
+                BatchSplitter pieces = BatchSplitter.of(part.reader(), batcher.batchBytes(), frame.validator);
+                return (leading, leader) -> enter(frame, part.bytes(), pieces, leading && this == current, leader);
+            }
+            Command command = Objects.requireNonNull(part.command());
+            CommandAdmission.Decision decision = admission.decideLocal(command.payload());
+            return (leading, leader) -> {
+                localBytes -= part.bytes();
+                if (this == current) {
+                    enter(command, Objects.requireNonNull(part.call()), decision);
+                }
+            };
+        }
+
+        @Override
+        public void onRefused(QueuedCommands part) {
+            localBytes -= part.frame() == null ? part.bytes() : 0;
+            if (this == current) {
+                batcher.refuse(part, Bottleneck.CHECK);
+            } else if (part.frame() != null) {
+                Batcher.drop(part);
+            }
+        }
+    }
+}

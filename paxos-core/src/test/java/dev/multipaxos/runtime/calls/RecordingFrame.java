@@ -1,0 +1,29 @@
+package dev.multipaxos.runtime.calls;
+
+import dev.multipaxos.runtime.loop.RequestBudget;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A frame that records what its sender would be told. */
+final class RecordingFrame extends CommandFrame {
+    final List<String> told = new ArrayList<>();
+
+    RecordingFrame(RequestBudget.Account sender, int timeoutMillis, boolean sheds, long nowNanos) {
+        super(sender, command -> null, timeoutMillis, sheds, false, nowNanos);
+    }
+
+    @Override
+    boolean onChecked(BatchSplitter pieces, boolean leading, int leader) {
+        return leading;
+    }
+
+    @Override
+    void onDropped(int count) {
+        told.add("dropped " + count);
+    }
+
+    @Override
+    void onOverloaded(long session, long firstSequence, int count) {
+        told.add("refused " + count);
+    }
+}
