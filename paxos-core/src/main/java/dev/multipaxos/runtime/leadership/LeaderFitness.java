@@ -43,9 +43,7 @@ public final class LeaderFitness {
     private final FitnessReports reports;
     private final FitnessRules rules;
     private final TurnClock clock;
-    private final TransferRateLimit
-            transfers; // Counts the transfers of all members, in case slowness follows the role.
-    private final TransferRateLimit hangTransfers; // Counts only this member's attempts.
+    private final TransferRateLimit transfers; // Counts those of all members, in case the cause follows the role.
     private Consumer<Slowdown> findings = finding -> {};
 
     private long checkedNanos;
@@ -81,7 +79,6 @@ public final class LeaderFitness {
         this.rules = reports.rules();
         this.clock = clock;
         this.transfers = new TransferRateLimit(6 * rules.windowNanos(), 600 * rules.windowNanos());
-        this.hangTransfers = new TransferRateLimit(rules.windowNanos(), 8 * rules.windowNanos());
         this.checkedNanos = clock.nowNanos();
         this.comparedNanos = checkedNanos;
         this.requestedNanos = checkedNanos - PENDING_WINDOWS * rules.windowNanos();
@@ -184,11 +181,13 @@ public final class LeaderFitness {
                         : overtakenNanos >= 2 * rules.periodNanos() && rules.applyHangs(own, other))
                 .map(Candidate::member)
                 .toList();
-        if (better.isEmpty() || !hangTransfers.allows(nowNanos)) {
+        long hangNanos = cause == Cause.DISK_HANGS
+                ? own.machine().diskStallNanos()
+                : own.apply().stallNanos();
+        if (better.isEmpty() || !transfers.allowsForHang(hangNanos, rules.windowNanos(), nowNanos)) {
             return false;
         }
-        hangTransfers.count(nowNanos);
-        transfer(SlowdownText.hang(reports, cause, own), better);
+        transfer(SlowdownText.hang(reports, cause, own), better, nowNanos);
         return true;
     }
 
@@ -278,14 +277,18 @@ public final class LeaderFitness {
         if (other == null || !isBetter(other, own, found.cause())) {
             comparison = null;
         } else if (reports.recent(found.better(), nowNanos) != null) {
-            reports.sendToAll(new Fitness.Purpose(false, false, false, false, transfers.count(nowNanos)));
-            transfer(SlowdownText.worse(reports, found.cause(), own, other), List.of(other.member()));
+            transfer(SlowdownText.worse(reports, found.cause(), own, other), List.of(other.member()), nowNanos);
         } else if (nowNanos - requestedNanos >= rules.periodNanos()) {
             request(nowNanos);
         }
     }
 
     // ---- transfers
+
+    /** {@return whether the pause after the last transfer from an unfit leader is over} */
+    public boolean allowsTransfer(long nowNanos) {
+        return transfers.allows(nowNanos);
+    }
 
     private void request(long nowNanos) {
         requestedNanos = nowNanos;
@@ -296,7 +299,8 @@ public final class LeaderFitness {
         return reports.of(leadership.leadershipTransfers().eligible(), nowNanos);
     }
 
-    private void transfer(Slowdown why, List<Integer> better) {
+    private void transfer(Slowdown why, List<Integer> better, long nowNanos) {
+        reports.sendToAll(new Fitness.Purpose(false, false, false, false, transfers.count(nowNanos)));
         comparison = null;
         findings.accept(why);
         LOG.warn("node {} transfers its leadership: {}", reports.processOf(self), why.detail());
@@ -331,8 +335,11 @@ public final class LeaderFitness {
         }
     }
 
-    /** {@return false if a member is known to be clearly worse than this one} */
+    /** {@return false if transfers are paused, or if a member is known to be clearly worse than this one} */
     public boolean mayOfferTo(int member, boolean ignoresDistance, long nowNanos) {
+        if (!transfers.allows(nowNanos)) {
+            return false;
+        }
         Candidate own = reports.own();
         Candidate other = reports.of(member, nowNanos);
         return other == null

@@ -5,6 +5,7 @@ import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.util.Backoff;
 import dev.multipaxos.wire.Contact;
+import java.util.function.LongPredicate;
 
 /**
  * Asks the leader to transfer leadership to this node. This node sends the request when it has a higher priority than
@@ -25,6 +26,7 @@ public final class LeaderPriority {
     private final long initialDelayNanos;
     private final AddressBook addresses;
     private final FitnessReports fitness;
+    private final LongPredicate allowsTransfer;
     private final Replica replica;
     private final Leadership leadership;
     private final AdmissionControl admissionControl;
@@ -37,6 +39,7 @@ public final class LeaderPriority {
             Replica replica,
             AddressBook addresses,
             FitnessReports fitness,
+            LongPredicate allowsTransfer,
             Leadership leadership,
             AdmissionControl admissionControl,
             long nowNanos) {
@@ -46,6 +49,7 @@ public final class LeaderPriority {
         this.initialDelayNanos = ELECTIONS * settings.timing().electionTimeout().toNanos();
         this.addresses = addresses;
         this.fitness = fitness;
+        this.allowsTransfer = allowsTransfer;
         this.replica = replica;
         this.leadership = leadership;
         this.admissionControl = admissionControl;
@@ -63,6 +67,7 @@ public final class LeaderPriority {
             sinceNanos = nowNanos;
         } else if (nowNanos - sinceNanos
                         >= Backoff.delay(initialDelayNanos, FACTOR_MAX * initialDelayNanos, requestCount)
+                && allowsTransfer.test(nowNanos)
                 && leadership.leadershipTransfers().requestTransfer(present)) {
             sinceNanos = nowNanos;
             requestCount++;

@@ -12,6 +12,9 @@ final class TransferRateLimit {
 
     private static final int COUNT_MAX = 64;
 
+    /** With the default timing, a hung leader thus always leaves before the deadline of a call. */
+    private static final int HANG_WINDOWS_MAX = 8;
+
     private final long firstNanos;
     private final long maxNanos;
     private int count;
@@ -24,6 +27,16 @@ final class TransferRateLimit {
 
     boolean allows(long nowNanos) {
         return count == 0 || nowNanos - lastNanos >= pauseNanos();
+    }
+
+    /**
+     * {@return whether a hang justifies a transfer} During a pause, the hang must have lasted for a time that doubles
+     * with each recent transfer. The time before the last transfer does not count, which spaces out failed attempts.
+     */
+    boolean allowsForHang(long hangNanos, long windowNanos, long nowNanos) {
+        return allows(nowNanos)
+                || Math.min(hangNanos, nowNanos - lastNanos)
+                        >= Backoff.delay(windowNanos, HANG_WINDOWS_MAX * windowNanos, count);
     }
 
     /** Records a transfer, and returns the number of recent transfers. */

@@ -96,6 +96,7 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
                 replica,
                 parts.network().addresses(),
                 parts.fitnessReports(),
+                parts.leaderFitness()::allowsTransfer,
                 parts.leadership(),
                 parts.admissionControl(),
                 now);

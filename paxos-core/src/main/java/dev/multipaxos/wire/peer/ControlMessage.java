@@ -219,7 +219,7 @@ public sealed interface ControlMessage {
          * @param drains whether the sender is measuring its links, so that the receiver should briefly neither
          *     propose nor forward commands
          * @param isDrained whether the sender has done so, and its earlier frames have reached the receiver
-         * @param transfers if the sender is about to give up its leadership because it is slow or distant, the number
+         * @param transfers if the sender is about to give up its leadership because it is unfit, the number
          *     of such transfers in the group's recent past, including this one; otherwise 0
          */
         public record Purpose(

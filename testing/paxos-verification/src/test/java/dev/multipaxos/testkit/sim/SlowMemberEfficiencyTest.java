@@ -260,4 +260,48 @@ class SlowMemberEfficiencyTest {
             trial.atMost("elections in a minute", cluster.elections() - elections, 6);
         });
     }
+
+    @Test
+    @Tag("slow")
+    void leadership_does_not_chase_short_hangs_but_still_escapes_a_lasting_one() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            start(trial, cluster);
+            int elections = cluster.elections();
+            new OpenLoopClient(cluster, cluster::leader, SHORT_BYTES, 20);
+
+            for (int round = 0; round < 20; round++) {
+                cluster.node(cluster.leader()).applyMicros = ResourceProcess.FOREVER;
+                cluster.pass(1_700 * MILLI);
+                cluster.applyCost(0);
+                cluster.pass(1_300 * MILLI);
+            }
+            trial.atMost("elections in a minute", cluster.elections() - elections, 6);
+
+            int hung = cluster.leader();
+            long begun = cluster.now();
+            cluster.node(hung).applyMicros = ResourceProcess.FOREVER;
+            cluster.passUntil(20 * SECOND, () -> cluster.leader() != hung);
+            trial.atMost("seconds with a hung leader", (double) (cluster.now() - begun) / SECOND, 9.5);
+        });
+    }
+
+    @Test
+    @Tag("slow")
+    void a_preferred_member_that_is_slow_only_as_leader_returns_less_and_less_often() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            int preferred = trial.draw("preferred", 1, 3);
+            prefer(cluster, preferred);
+            new OpenLoopClient(cluster, cluster::leader, SHORT_BYTES, 20);
+
+            int slowRounds = 0;
+            for (int round = 0; round < 400; round++) {
+                boolean leads = cluster.leader() == preferred;
+                slowRounds += leads ? 1 : 0;
+                cluster.node(preferred).applyMicros = leads ? 45 * MILLI : 0;
+                cluster.pass(200 * MILLI);
+            }
+
+            trial.atMost("share of the time with the slow leader", slowRounds / 400.0, 0.4);
+        });
+    }
 }
