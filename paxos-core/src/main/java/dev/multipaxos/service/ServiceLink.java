@@ -13,8 +13,7 @@ public interface ServiceLink<C, R> {
 
     /**
      * Sends a request to the service on the leader, which may be this node. The request waits while no leader is known.
-     * It is sent again after a leader change, a lost connection, a redirect, or a second without a response. The
-     * retries end if leaders crash while they hold the request ({@code RetryGuard}).
+     * It is sent again after a leader change, a lost connection, a redirect, or a second without a response.
      *
      * @return the response. The future fails with a {@link dev.multipaxos.PaxosException} at the deadline, or if the
      *     node stops or is overloaded. Stages that are chained to it must not block

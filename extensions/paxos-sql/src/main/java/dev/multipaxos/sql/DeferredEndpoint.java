@@ -7,7 +7,6 @@ import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.session.Endpoint;
 import dev.multipaxos.sql.session.Futures;
-import dev.multipaxos.util.RetryGuard;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -62,13 +61,13 @@ final class DeferredEndpoint implements Endpoint {
             }
 
             @Override
-            public Response write(Write write, RetryGuard guard) {
-                return channel().write(write, guard);
+            public Response write(Write write) {
+                return channel().write(write);
             }
 
             @Override
-            public Response read(Read read, RetryGuard guard) {
-                return channel().read(read, guard);
+            public Response read(Read read) {
+                return channel().read(read);
             }
 
             @Override

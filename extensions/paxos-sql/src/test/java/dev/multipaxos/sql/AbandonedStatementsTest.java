@@ -7,7 +7,6 @@ import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.store.CrashPoints;
-import dev.multipaxos.util.RetryGuard;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,6 +45,6 @@ class AbandonedStatementsTest {
     private static Response send(LocalMember member, Write.End end, String sql) {
         Write.Builder write = Write.newBuilder().setCaller(1).setTransaction(1).setEnd(end);
         write.addStatements(Statement.newBuilder().setSql(sql));
-        return member.endpoint().open(1).write(write.build(), RetryGuard.lenient());
+        return member.endpoint().open(1).write(write.build());
     }
 }

@@ -3,7 +3,6 @@ package dev.multipaxos.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.multipaxos.PaxosException;
 import dev.multipaxos.sql.proto.SqlProto.Read;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
@@ -11,7 +10,6 @@ import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.session.Endpoint;
 import dev.multipaxos.sql.session.Session;
 import dev.multipaxos.sql.session.Sessions;
-import dev.multipaxos.util.RetryGuard;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,6 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a session's retries when leaders of a cluster of three crash while they have its statement. */
@@ -31,7 +30,6 @@ class FatalStatementsTest {
     private int crashesLeft;
     private int crashes;
     private boolean crashesAfterExecuting;
-    private boolean wasReceived; // whether the leader has confirmed the request before its crash
 
     @BeforeEach
     void open(@TempDir Path directory) throws IOException {
@@ -52,44 +50,21 @@ class FatalStatementsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void a_new_query_crashes_only_one_leader(boolean autoCommit) {
+    @CsvSource({"true, false", "false, false", "true, true"})
+    void statements_survive_a_series_of_crashes_and_take_effect_once(boolean autoCommit, boolean afterExecuting) {
         session.setAutoCommit(autoCommit);
-        crashesLeft = 3;
-
-        assertThatThrownBy(() -> execute("SELECT mode(v) FROM t")).isInstanceOf(PaxosException.QueryFailed.class);
-        assertThat(crashes).isOne();
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"SELECT %d, '%s' FROM t", "INSERT INTO t VALUES(%d || '%s')"})
-    void a_statement_that_has_worked_with_other_literals_survives_one_crash_but_not_two(String sql) {
-        execute(sql.formatted(1, "a"));
-        crashesLeft = 1;
-        execute(sql.formatted(22, "bb"));
+        crashesAfterExecuting = afterExecuting;
 
         crashesLeft = 3;
-        assertThatThrownBy(() -> execute(sql.formatted(3, "c"))).isInstanceOf(PaxosException.QueryFailed.class);
-        assertThat(crashes).isEqualTo(1 + 2);
-    }
-
-    @Test
-    void a_statement_that_has_worked_only_with_much_smaller_values_crashes_only_one_leader() {
-        execute("SELECT v LIKE 'a%' FROM t");
+        execute("SELECT count(*) FROM t");
         crashesLeft = 3;
+        execute("INSERT INTO t VALUES(1)");
+        if (!autoCommit) {
+            session.commit();
+        }
 
-        assertThatThrownBy(() -> execute("SELECT v LIKE '" + "%a".repeat(1_000) + "' FROM t"))
-                .isInstanceOf(PaxosException.QueryFailed.class);
-        assertThat(crashes).isOne();
-    }
-
-    @Test
-    void a_suspected_statement_of_a_transaction_does_not_invite_a_retry() {
-        session.setAutoCommit(false);
-        crashesLeft = 1;
-        wasReceived = true;
-
-        assertThatThrownBy(() -> execute("INSERT INTO t VALUES(1)")).isInstanceOf(PaxosException.QueryFailed.class);
+        assertThat(crashes).isEqualTo(6);
+        assertThat(member.query("SELECT * FROM t")).hasSize(1);
     }
 
     /** SQLite recurses once for each wildcard, and would overflow the thread's stack. */
@@ -115,19 +90,7 @@ class FatalStatementsTest {
         assertThat(member.query("SELECT 1 FROM t WHERE v LIKE ?", "%" + text)).hasSize(1);
     }
 
-    @Test
-    void a_suspected_write_is_not_run_again_and_still_has_a_known_outcome() {
-        crashesLeft = 1;
-        assertThatThrownBy(() -> execute("INSERT INTO t VALUES(1)")).isInstanceOf(PaxosException.QueryFailed.class);
-        assertThat(member.query("SELECT * FROM t")).isEmpty();
-
-        crashesLeft = 1;
-        crashesAfterExecuting = true;
-        execute("INSERT INTO t VALUES(1)");
-        assertThat(member.query("SELECT * FROM t")).hasSize(1);
-    }
-
-    /** Behaves like a remote channel, whose transport reports crashes to the guard. */
+    /** Behaves like a remote channel, whose request has reached the next leader. */
     private final class CrashingLeaders implements Endpoint {
         private final Endpoint real;
 
@@ -135,7 +98,7 @@ class FatalStatementsTest {
             this.real = real;
         }
 
-        private Response call(boolean hasStatement, RetryGuard guard, Supplier<Response> execute) {
+        private Response call(boolean hasStatement, Supplier<Response> execute) {
             if (!hasStatement || crashesLeft == 0) {
                 return execute.get();
             } else if (crashesAfterExecuting) {
@@ -143,10 +106,6 @@ class FatalStatementsTest {
             }
             crashesLeft--;
             crashes++;
-            guard.onSent(wasBusy -> RetryGuard.Fate.CRASHED);
-            if (guard.beforeSending(null, 3) == RetryGuard.Verdict.FAIL) {
-                throw wasReceived ? new PaxosException.OutcomeUnknown("no response") : guard.failure();
-            }
             return Response.newBuilder().setStatus(Response.Status.UNKNOWN).build();
         }
 
@@ -155,13 +114,13 @@ class FatalStatementsTest {
             Channel channel = real.open(caller);
             return new Channel() {
                 @Override
-                public Response write(Write write, RetryGuard guard) {
-                    return call(write.getStatementsCount() > 0, guard, () -> channel.write(write, guard));
+                public Response write(Write write) {
+                    return call(write.getStatementsCount() > 0, () -> channel.write(write));
                 }
 
                 @Override
-                public Response read(Read read, RetryGuard guard) {
-                    return call(read.hasStatement(), guard, () -> channel.read(read, guard));
+                public Response read(Read read) {
+                    return call(read.hasStatement(), () -> channel.read(read));
                 }
 
                 @Override

@@ -12,7 +12,6 @@ import dev.multipaxos.sql.proto.SqlProto.Result;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.session.Endpoint;
 import dev.multipaxos.sql.session.Sessions;
-import dev.multipaxos.util.RetryGuard;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientException;
@@ -44,12 +43,12 @@ class JdbcOutcomesTest {
     private Connection connect() throws SQLException {
         Endpoint.Channel channel = new Endpoint.Channel() {
             @Override
-            public Response write(Write write, RetryGuard guard) {
+            public Response write(Write write) {
                 return responses.remove().get();
             }
 
             @Override
-            public Response read(Read read, RetryGuard guard) {
+            public Response read(Read read) {
                 return success();
             }
 

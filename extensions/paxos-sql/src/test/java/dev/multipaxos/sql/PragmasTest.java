@@ -12,7 +12,6 @@ import dev.multipaxos.sql.JdbcCluster.Route;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.text.Pragmas;
-import dev.multipaxos.util.RetryGuard;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -195,11 +194,7 @@ class PragmasTest {
                     .addStatements(Statement.newBuilder().setSql("PRAGMA query_only = ON"))
                     .setEnd(Write.End.COMMIT)
                     .build();
-            assertThat(member.endpoint()
-                            .open(1)
-                            .write(write, RetryGuard.lenient())
-                            .getFailure()
-                            .getMessage())
+            assertThat(member.endpoint().open(1).write(write).getFailure().getMessage())
                     .contains("upgrade the client");
         }
     }

@@ -9,7 +9,6 @@ import dev.multipaxos.sql.proto.SqlProto.Result;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.session.Session;
-import dev.multipaxos.util.RetryGuard;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -92,11 +91,7 @@ class StaleStateTest {
                     .setTransaction(1)
                     .addStatements(statement("INSERT INTO t VALUES(1)"))
                     .build();
-            assertThat(member.endpoint()
-                            .open(1)
-                            .write(insert, RetryGuard.lenient())
-                            .getStatus())
-                    .isEqualTo(Response.Status.LOST);
+            assertThat(member.endpoint().open(1).write(insert).getStatus()).isEqualTo(Response.Status.LOST);
         }
     }
 

@@ -10,7 +10,6 @@ import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.session.Endpoint;
 import dev.multipaxos.sql.session.Session;
 import dev.multipaxos.sql.session.Sessions;
-import dev.multipaxos.util.RetryGuard;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -66,11 +65,7 @@ class TermsTest {
                 .setStatements(0, statement("UPDATE item SET n = 0"))
                 .setEnd(Write.End.COMMIT)
                 .build();
-        assertThat(member.endpoint()
-                        .open(2)
-                        .write(write, RetryGuard.lenient())
-                        .getResults(0)
-                        .getChanged())
+        assertThat(member.endpoint().open(2).write(write).getResults(0).getChanged())
                 .isOne();
     }
 
@@ -79,7 +74,7 @@ class TermsTest {
     @ValueSource(booleans = {true, false})
     void a_transaction_of_an_earlier_term_does_not_commit_what_may_have_run_elsewhere(boolean isOnSnapshot) {
         Endpoint.Channel channel = member.endpoint().open(1);
-        channel.write(firstStep().build(), RetryGuard.lenient());
+        channel.write(firstStep().build());
         if (isOnSnapshot) {
             writeOnSameThread();
         }
@@ -90,17 +85,17 @@ class TermsTest {
                 .clearStatements()
                 .setEnd(Write.End.COMMIT)
                 .build();
-        assertThat(channel.write(commit, RetryGuard.lenient()).getStatus()).isEqualTo(Response.Status.LOST);
+        assertThat(channel.write(commit).getStatus()).isEqualTo(Response.Status.LOST);
     }
 
     @Test
     void a_transaction_that_has_only_read_continues_on_its_snapshot_after_the_term() {
         Endpoint.Channel channel = member.endpoint().open(1);
-        Response first = channel.write(firstStep().build(), RetryGuard.lenient());
+        Response first = channel.write(firstStep().build());
         writeOnSameThread();
         for (int step = 1; step <= 2; step++) {
             member.setFollows(step == 1);
-            assertThat(channel.write(firstStep().setStep(step).build(), RetryGuard.lenient())
+            assertThat(channel.write(firstStep().setStep(step).build())
                             .getResults(0)
                             .getRowsList())
                     .isEqualTo(first.getResults(0).getRowsList());
@@ -145,12 +140,12 @@ class TermsTest {
         public Channel open(long caller) {
             return new Channel() {
                 @Override
-                public Response write(Write write, RetryGuard guard) {
-                    return leader.endpoint().open(caller).write(write, guard);
+                public Response write(Write write) {
+                    return leader.endpoint().open(caller).write(write);
                 }
 
                 @Override
-                public Response read(Read read, RetryGuard guard) {
+                public Response read(Read read) {
                     throw new AssertionError("the transaction runs on the leader");
                 }
 

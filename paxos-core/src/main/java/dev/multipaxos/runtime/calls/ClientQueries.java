@@ -50,9 +50,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClientQueries {
 
-    /** The text of a {@code STOPPED} response if the query may have caused the stop. */
-    private static final Bytes SUSPECT = Bytes.utf8("the member failed after it had started the query");
-
     private static final int TEXT_CHARS_MAX = 500;
 
     /** The interval between reports that a query is still running. */
@@ -177,7 +174,7 @@ final class ClientQueries {
         // the query's first evaluation on a view.
         private volatile boolean hasView;
         private volatile boolean hasStarted; // whether the state machine has been given the query
-        private volatile boolean isOnApplyThread; // whether a query other than a watch is running there
+        private volatile boolean isOnApplyThread; // whether the query is running there
         private boolean isEvaluating; // whether any evaluation on a view is in progress; apply thread only
         private boolean isOutdated; // whether the state has changed during that evaluation; apply thread only
         private long reportedNanos; // when the query arrived or was last reported as running
@@ -199,7 +196,10 @@ final class ClientQueries {
 
         @Override
         public long deadlineNanos() {
-            if (known != 0 && !hasView && (waits || !hasStarted) && knownLeader.getAsInt() == 0) {
+            if (known != 0 && isOnApplyThread) {
+                // The client would repeat an expired watch on the next member, so each report extends the deadline.
+                return reportedNanos + deadlineNanos + RUNNING_NANOS;
+            } else if (known != 0 && !hasView && (waits || !hasStarted) && knownLeader.getAsInt() == 0) {
                 long timeoutNanos = Math.min(deadlineNanos, WATCH_NANOS);
                 return deadline - Math.max(0, timeoutNanos - (waits ? 1 : 2) * LEADERLESS_WATCH_NANOS);
             }
@@ -224,7 +224,7 @@ final class ClientQueries {
          */
         @Override
         public void onWaiting(long nowNanos) {
-            if (known != 0 && (waits || !hasStarted) && isBehindPeers.test(nowNanos)) {
+            if (known != 0 && !isOnApplyThread && (waits || !hasStarted) && isBehindPeers.test(nowNanos)) {
                 refuseWatch();
             } else if ((hasView || isOnApplyThread) && nowNanos - reportedNanos >= RUNNING_NANOS) {
                 reportedNanos = nowNanos;
@@ -236,7 +236,7 @@ final class ClientQueries {
         public void expire(String why) {
             if (isFeed) {
                 end(Status.UNKNOWN, Bytes.EMPTY);
-            } else if (hasView || isOnApplyThread) { // A retry would only occupy another thread.
+            } else if (hasView || (isOnApplyThread && known == 0)) { // A retry would only occupy another thread.
                 reject("the query did not finish within the member's Timing.callDeadline of "
                         + deadlineNanos / 1_000_000 + " ms, which includes the wait for other queries");
                 continueWatch();
@@ -263,11 +263,7 @@ final class ClientQueries {
 
         @Override
         public void fail(Throwable cause) {
-            if (hasStarted && cause.getCause() != null) {
-                end(Status.STOPPED, SUSPECT);
-            } else {
-                end(Status.STOPPED, Bytes.EMPTY);
-            }
+            end(Status.STOPPED, Bytes.EMPTY);
         }
 
         /**
@@ -277,8 +273,7 @@ final class ClientQueries {
         private void endAsCause() {
             if (done.compareAndSet(false, true)) {
                 leave();
-                mailbox.add(new ClientOutcomes.LastReply(
-                        connection, new ClientMessage.QueryResult(id, Status.STOPPED, SUSPECT, 0, ErrorCode.NONE)));
+                mailbox.add(new ClientOutcomes.LastReply(connection, ClientMessage.QueryResult.causedStop(id)));
             }
         }
 
@@ -307,7 +302,7 @@ final class ClientQueries {
                 return runOnView(runner, queryBytes, at, mayRespond);
             }
             Bytes result;
-            isOnApplyThread = known == 0;
+            isOnApplyThread = true;
             try {
                 result = known == 0 ? execution.serveOrQuery(at, queryBytes, this) : execution.query(at, queryBytes);
             } catch (StoreFailedException e) {

@@ -5,7 +5,6 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.loop.RequestBudget;
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.RefusalTexts;
 import java.util.Objects;
@@ -20,7 +19,6 @@ public final class LeaderCall<R> extends Call<R> {
 
     private final Bytes request;
     private final Codec<R> responses;
-    final RetryGuard guard = Objects.requireNonNullElseGet(RetryGuard.applied(), () -> new RetryGuard(() -> false));
 
     // The following fields are owned by the event loop.
     int target; // the node whose response is awaited; 0 if there is none

@@ -6,19 +6,16 @@ import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.wire.peer.ControlMessage.ServiceRequest;
 import dev.multipaxos.wire.peer.ControlMessage.ServiceResponse;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends each {@link LeaderCall} to the leader, and repeats it until it has a response or its {@link RetryGuard} ends
- * the retries. All attempts of a call have the same id, so a late response to an earlier attempt also completes the
- * call. Owned by the event loop.
+ * Sends each {@link LeaderCall} to the leader, and repeats it until it has a response. All attempts of a call have the
+ * same id, so a late response to an earlier attempt also completes the call. Owned by the event loop.
  */
 public final class LeaderCalls {
 
@@ -34,8 +31,6 @@ public final class LeaderCalls {
     private final Mailbox<? extends CallEvents> mailbox;
     private final TimeSource time;
     private final Map<Long, LeaderCall<?>> pending = new LinkedHashMap<>(); // by id
-    private final Map<Integer, Run> runs = new HashMap<>(); // of the members that have led since they last exited
-    private int voters; // as of the last exit
     private long lastId;
     private volatile int leader; // 0 if no leader is known
 
@@ -74,8 +69,6 @@ public final class LeaderCalls {
         int to = leader;
         if (call.isDone()) {
             return;
-        } else if (call.guard.beforeSending(runs.get(to), voters) == RetryGuard.Verdict.FAIL) {
-            call.fail(call.guard.failure());
         } else if (to == 0) {
             pause(call, "no leader is known");
         } else if (to == self) {
@@ -91,7 +84,6 @@ public final class LeaderCalls {
     }
 
     private void sent(LeaderCall<?> call, int to) {
-        call.guard.onSent(runs.computeIfAbsent(to, Run::new));
         call.target = to;
         call.wasSent = true;
         call.retryNanos = time.nanoTime() + RETRY_NANOS;
@@ -109,8 +101,6 @@ public final class LeaderCalls {
         LeaderCall<?> call = pending.get(response.id());
         if (call == null) {
             return;
-        } else if (call.target == from) {
-            call.guard.onResponse();
         }
         switch (response.status()) {
             case OK -> {
@@ -140,20 +130,6 @@ public final class LeaderCalls {
     public void leaderChanged(int now) {
         leader = now;
         pending.forEach(this::send);
-    }
-
-    /**
-     * Handles the report that a member's process has ended. A leader that is closed transfers its leadership first, so
-     * it no longer holds any request by then.
-     *
-     * @param votersNow the number of voting members
-     */
-    public void onPeerExited(int node, int votersNow) {
-        voters = votersNow;
-        Run ended = runs.remove(node);
-        if (ended != null) {
-            ended.hasExited = true;
-        }
     }
 
     /** Repeats the requests if the connection to the leader is new, because the old one may have lost them. */
@@ -200,26 +176,6 @@ public final class LeaderCalls {
         leader = 0;
         pending.values().forEach(call -> call.fail(stopReason.exception(call.wasSent)));
         pending.clear();
-    }
-
-    /** One run of a member's process. */
-    private static final class Run implements RetryGuard.Recipient {
-        private final int node;
-        boolean hasExited;
-
-        Run(int node) {
-            this.node = node;
-        }
-
-        @Override
-        public RetryGuard.Fate fate(boolean wasBusy) {
-            return hasExited ? RetryGuard.Fate.CRASHED : RetryGuard.Fate.UNHARMED;
-        }
-
-        @Override
-        public String toString() {
-            return "node " + node;
-        }
     }
 
     /** Reports that this node's own {@code RequestService} has declined a request and redirected it to the leader. */

@@ -225,8 +225,6 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
 
     @Override
     public void onPeerExited(int node) {
-        parts.leaderCalls()
-                .onPeerExited(node, parts.replica().register().members().size());
         parts.failover().onPeerExited(node);
     }
 

@@ -146,6 +146,9 @@ public sealed interface ClientMessage {
      *     the slot
      */
     record QueryResult(long id, Status status, Bytes payload, long slot, ErrorCode code) implements ClientMessage {
+        /** Part of the protocol. Earlier versions send another text, to every query that they have started. */
+        private static final Bytes CAUSED_STOP = Bytes.utf8("the query has stopped the member");
+
         /** Creates the response for a query that has not failed. */
         public QueryResult(long id, Status status, Bytes payload, long slot) {
             this(id, status, payload, slot, ErrorCode.NONE);
@@ -162,6 +165,15 @@ public sealed interface ClientMessage {
          */
         public static QueryResult stillRunning(long query) {
             return new QueryResult(-query, Status.UNKNOWN, Bytes.EMPTY);
+        }
+
+        /** {@return the response that names a query as the cause of its member's stop} */
+        public static QueryResult causedStop(long query) {
+            return new QueryResult(query, Status.STOPPED, CAUSED_STOP);
+        }
+
+        public boolean hasCausedStop() {
+            return status == Status.STOPPED && payload.equals(CAUSED_STOP);
         }
 
         /** {@return the id of the query that this response or notice refers to} */

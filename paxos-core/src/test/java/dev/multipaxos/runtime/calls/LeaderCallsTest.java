@@ -116,29 +116,12 @@ class LeaderCallsTest {
     }
 
     @Test
-    void a_request_that_a_crashed_leader_held_reaches_no_other_leader_of_three() {
-        calls.leaderChanged(2);
-        CompletableFuture<String> call = call();
-
-        calls.onPeerExited(2, 3);
-        calls.leaderChanged(1);
-        calls.leaderChanged(3);
-
-        assertThat(receivers).containsExactly(2);
-        assertThat(applyTasks).isEmpty();
-        assertThatThrownBy(() -> call.getNow(""))
-                .hasCauseInstanceOf(PaxosException.QueryFailed.class)
-                .hasMessageContaining("node 2 failed while it had this request");
-    }
-
-    @Test
     void a_request_follows_the_leadership_through_a_rolling_restart() {
         calls.leaderChanged(2);
         CompletableFuture<String> call = call();
 
         for (int restart = 0; restart < 10; restart++) {
             calls.leaderChanged(3 - restart % 2);
-            calls.onPeerExited(2 + restart % 2, 3);
         }
         respond(2, Status.OK);
 

@@ -10,8 +10,8 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.transport.netty.SteppedClient.Kind;
 import dev.multipaxos.transport.netty.client.ClientCall;
 import dev.multipaxos.transport.netty.client.ClientWatch;
-import dev.multipaxos.wire.client.ClientMessage.Query;
 import dev.multipaxos.wire.client.ReadTerms.Guarantee;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Tests that a client resends a read after ordinary failures, but does not let it crash one member after another. */
+/** Tests that a client resends a read unless a member is running it or names it as the cause of its stop. */
 class FatalReadsTest {
     private final List<Integer> victims = new ArrayList<>();
 
@@ -50,77 +50,111 @@ class FatalReadsTest {
         return read;
     }
 
-    private static void assertSuspected(CompletableFuture<?> read) {
+    private static void assertNamedAsCause(CompletableFuture<?> read) {
         assertThatThrownBy(() -> read.getNow(null))
                 .hasCauseInstanceOf(PaxosException.QueryFailed.class)
-                .hasMessageContaining("The request may be the cause");
+                .hasMessageContaining("stopped the member");
     }
 
     @ParameterizedTest
     @MethodSource("routes")
-    void a_new_read_crashes_only_one_member(Kind kind, Guarantee guarantee) {
+    void a_read_survives_a_series_of_crashes(Kind kind, Guarantee guarantee) {
         try (SteppedClient client = new SteppedClient(kind)) {
-            onQueries(client, 3, client.cluster::stop);
+            onQueries(client, 6, member -> {
+                ModelCluster.MEMBERS.forEach(client.cluster::start);
+                client.cluster.stop(member);
+            });
 
-            assertSuspected(read(client, guarantee));
-            assertThat(victims).hasSize(1);
+            assertThat(read(client, guarantee)).isCompletedWithValue("state");
+            assertThat(victims).hasSize(6);
         }
     }
 
     @ParameterizedTest
     @MethodSource("routes")
-    void a_new_read_stops_only_one_member_with_an_error(Kind kind, Guarantee guarantee) {
+    void a_read_stops_only_one_member_with_an_error(Kind kind, Guarantee guarantee) {
         try (SteppedClient client = new SteppedClient(kind)) {
             onQueries(client, 3, client.cluster::failInQuery);
 
-            assertSuspected(read(client, guarantee));
+            assertNamedAsCause(read(client, guarantee));
+            assertThat(victims).hasSize(1);
+        }
+    }
+
+    /** Starts a read of ten seconds, and moves the leadership while it runs. Later queries take no time. */
+    private ClientCall<Object> slowReadAcrossTransfer(SteppedClient client, Guarantee guarantee, Duration deadline) {
+        client.execute("first");
+        client.cluster.onQuery = victims::add;
+        client.cluster.queryMillis = 10_000;
+        ClientCall<Object> read = client.read(guarantee, deadline);
+        client.loop.runFor(ofSeconds(1));
+        client.cluster.queryMillis = 0;
+        client.cluster.elect(victims.get(0) % 3 + 1);
+        client.settle();
+        return read;
+    }
+
+    @ParameterizedTest
+    @MethodSource("routes")
+    void a_running_read_stays_with_its_member_while_the_other_calls_move_on(Kind kind, Guarantee guarantee) {
+        try (SteppedClient client = new SteppedClient(kind)) {
+            ClientCall<Object> slow = slowReadAcrossTransfer(client, guarantee, NO_DEADLINE);
+            client.cluster.hung.add(victims.get(0));
+
+            client.execute("second");
+            assertThat(read(client, guarantee)).isCompletedWithValue("state");
+            assertThat(slow).isNotDone();
+
+            client.loop.runFor(ofSeconds(10));
+            assertThat(slow).isCompletedWithValue("state");
+            assertThat(slow.tries()).isOne();
+            client.loop.runFor(ofSeconds(5)); // An idle client closes parked connections at this interval.
+            assertThat(client.cluster.connections(victims.get(0))).isEqualTo(kind == Kind.HOST_CLIENT ? 1 : 0);
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("routes")
+    void a_running_read_ends_at_its_deadline(Kind kind, Guarantee guarantee) {
+        try (SteppedClient client = new SteppedClient(kind)) {
+            ClientCall<Object> slow = slowReadAcrossTransfer(client, guarantee, ofSeconds(3));
+
+            client.loop.runFor(ofSeconds(3));
+
+            assertThatThrownBy(() -> slow.getNow(null)).hasCauseInstanceOf(PaxosException.Unavailable.class);
             assertThat(victims).hasSize(1);
         }
     }
 
     @ParameterizedTest
     @MethodSource("routes")
-    void a_familiar_read_survives_one_crash_but_not_two(Kind kind, Guarantee guarantee) {
+    void a_running_read_is_retried_as_soon_as_its_member_crashes(Kind kind, Guarantee guarantee) {
         try (SteppedClient client = new SteppedClient(kind)) {
-            assertThat(read(client, guarantee)).isCompletedWithValue("state");
-            onQueries(client, 1, client.cluster::stop);
-            assertThat(read(client, guarantee)).isCompletedWithValue("state");
+            ClientCall<Object> slow = slowReadAcrossTransfer(client, guarantee, NO_DEADLINE);
 
-            client.cluster.start(victims.remove(0));
-            onQueries(client, 3, client.cluster::stop);
-            assertSuspected(read(client, guarantee));
-            assertThat(victims).hasSize(2);
+            client.cluster.stop(victims.get(0));
+            client.loop.runFor(SteppedClient.RETRY_INTERVAL.dividedBy(2));
+
+            assertThat(slow).isCompletedWithValue("state");
         }
     }
 
     @ParameterizedTest
     @MethodSource("routes")
-    void a_familiar_read_that_has_become_slow_crashes_only_one_member(Kind kind, Guarantee guarantee) {
+    void a_running_read_is_retried_when_the_reports_cease(Kind kind, Guarantee guarantee) {
         try (SteppedClient client = new SteppedClient(kind)) {
-            assertThat(read(client, guarantee)).isCompletedWithValue("state");
-            client.cluster.queryMillis = 2_000;
-            client.cluster.requests.clear();
-            ClientCall<Object> read = client.read(guarantee, NO_DEADLINE);
-            client.loop.runFor(ofSeconds(1));
-            client.cluster.onQuery = victims::add;
-            int member = client.cluster.requests.stream()
-                    .filter(request -> request.message() instanceof Query)
-                    .findFirst()
-                    .orElseThrow()
-                    .member();
+            ClientCall<Object> slow = slowReadAcrossTransfer(client, guarantee, NO_DEADLINE);
 
-            client.cluster.stop(member);
-            client.cluster.elect(member % 3 + 1);
+            client.cluster.blockOpenConnections(victims.get(0));
             client.loop.runFor(ofSeconds(5));
 
-            assertSuspected(read);
-            assertThat(victims).isEmpty();
+            assertThat(slow).isCompletedWithValue("state");
         }
     }
 
     @ParameterizedTest
     @MethodSource("routes")
-    void a_new_read_survives_a_long_rolling_restart(Kind kind, Guarantee guarantee) {
+    void a_read_survives_a_long_rolling_restart(Kind kind, Guarantee guarantee) {
         try (SteppedClient client = new SteppedClient(kind)) {
             onQueries(client, 12, member -> {
                 ModelCluster.MEMBERS.forEach(client.cluster::start);
@@ -134,7 +168,7 @@ class FatalReadsTest {
 
     @ParameterizedTest
     @MethodSource("routes")
-    void a_new_read_survives_lost_connections_to_running_members(Kind kind, Guarantee guarantee) {
+    void a_read_survives_lost_connections_to_running_members(Kind kind, Guarantee guarantee) {
         try (SteppedClient client = new SteppedClient(kind)) {
             onQueries(client, 6, member -> client.network.resetAll());
 
@@ -145,23 +179,24 @@ class FatalReadsTest {
 
     @ParameterizedTest
     @EnumSource
-    void a_watch_survives_a_series_of_crashes_unless_it_causes_them(Kind kind) {
+    void a_watch_survives_a_series_of_crashes_and_ends_when_it_stops_a_member(Kind kind) {
         try (SteppedClient client = new SteppedClient(kind)) {
             ClientWatch<Object> watch = client.watch(result -> {});
             for (int crash = 0; crash < 9; crash++) {
                 client.loop.runFor(ofSeconds(2));
                 ModelCluster.MEMBERS.forEach(client.cluster::start);
-                client.cluster.stop(crash % 3 + 1);
+                client.loop.runFor(ofSeconds(2));
+                ModelCluster.MEMBERS.forEach(client.cluster::stop);
             }
             ModelCluster.MEMBERS.forEach(client.cluster::start);
             client.loop.runFor(ofSeconds(2));
             assertThat(watch.ended()).isNotDone();
 
-            onQueries(client, 3, client.cluster::stop);
+            onQueries(client, 3, client.cluster::failInQuery);
             client.loop.runFor(ofMinutes(5));
 
-            assertSuspected(watch.ended());
-            assertThat(victims).hasSize(2);
+            assertNamedAsCause(watch.ended());
+            assertThat(victims).hasSize(1);
         }
     }
 }

@@ -138,7 +138,7 @@ public final class ModelCluster {
     void failInQuery(int member) {
         for (Client client : List.copyOf(clients)) {
             if (client.member == member && client.lastQuery != 0) {
-                client.reply(new ClientMessage.QueryResult(client.lastQuery, Status.STOPPED, Bytes.utf8("failed")));
+                client.reply(ClientMessage.QueryResult.causedStop(client.lastQuery));
             }
         }
         shutDown(member);
@@ -147,6 +147,10 @@ public final class ModelCluster {
     /** Drops all further responses on the connections that are open now. */
     public void blockOpenConnections() {
         clients.forEach(client -> client.isBlocked = true);
+    }
+
+    void blockOpenConnections(int member) {
+        clients.forEach(client -> client.isBlocked |= client.member == member);
     }
 
     public long connections(int member) {

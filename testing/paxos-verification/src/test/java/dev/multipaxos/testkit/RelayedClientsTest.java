@@ -217,7 +217,7 @@ class RelayedClientsTest {
     }
 
     @Test
-    void the_crash_of_a_member_behind_a_relay_ends_the_retries_of_its_read() throws IOException {
+    void a_read_survives_the_crash_of_a_member_behind_a_relay() throws IOException {
         for (int id : List.of(1, 2, 3)) {
             fronts.put(id, closeLater(new PortForwarder(() -> ports[id])));
         }
@@ -231,12 +231,11 @@ class RelayedClientsTest {
             Objects.requireNonNull(fronts.get(node(1).status().leader())).close();
         };
 
-        assertThatThrownBy(() -> client.read(Consistency.LINEARIZABLE, 0L).join())
-                .hasMessageContaining("The request may be the cause");
+        assertThat(client.read(Consistency.LINEARIZABLE, 0L).join()).isEqualTo(1);
     }
 
     @Test
-    void the_crash_of_a_relay_does_not_count_against_a_read() throws IOException {
+    void a_read_survives_the_crash_of_a_relay() throws IOException {
         startNodes();
         int follower = leader() % 3 + 1;
         PortForwarder relay = closeLater(new PortForwarder(() -> ports[follower]));

@@ -11,7 +11,6 @@ import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.session.Endpoint;
 import dev.multipaxos.sql.sqlite.HeapBudget;
 import dev.multipaxos.sql.sqlite.SqlFailure;
-import dev.multipaxos.util.RetryGuard;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -126,6 +125,6 @@ final class SnapshotRunner {
     }
 
     private Response read(Read.Builder read) {
-        return channel.read(read.build(), RetryGuard.lenient());
+        return channel.read(read.build());
     }
 }

@@ -7,7 +7,6 @@ import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.session.Endpoint;
 import dev.multipaxos.sql.session.RemoteChannel;
-import dev.multipaxos.util.RetryGuard;
 
 /**
  * The channel of a session in a member. While a full disk keeps the member from following the log, reads that need the
@@ -29,22 +28,22 @@ final class ForwardingChannel implements Endpoint.Channel {
     }
 
     @Override
-    public Response write(Write write, RetryGuard guard) {
+    public Response write(Write write) {
         current = local;
-        return local.write(write, guard);
+        return local.write(write);
     }
 
     @Override
-    public Response read(Read read, RetryGuard guard) {
+    public Response read(Read read) {
         if (!read.hasStatement() && read.getCursor() == 0) { // It closes cursors or the snapshot, in either place.
-            local.read(read, guard);
-            return toLeader.read(read, guard);
+            local.read(read);
+            return toLeader.read(read);
         }
         current = channelFor(read);
         if (read.getSnapshot() == Read.Snapshot.BEGIN) {
             ofSnapshot = current;
         }
-        return current.read(read, guard);
+        return current.read(read);
     }
 
     private Endpoint.Channel channelFor(Read read) {

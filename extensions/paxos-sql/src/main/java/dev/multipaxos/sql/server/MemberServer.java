@@ -26,7 +26,6 @@ import dev.multipaxos.sql.session.RetryTimer;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.sqlite.SqlLimits;
 import dev.multipaxos.sql.store.Readers;
-import dev.multipaxos.util.RetryGuard;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -275,7 +274,7 @@ public final class MemberServer implements Endpoint, AutoCloseable {
         }
 
         @Override
-        public Response write(Write write, RetryGuard guard) {
+        public Response write(Write write) {
             database.checkMayBlock();
             Response response;
             writesHere = (cluster.link().isLeader() || (writesHere && RemoteChannel.staysOnMember(write))) && !closed;
@@ -286,7 +285,7 @@ public final class MemberServer implements Endpoint, AutoCloseable {
                 response = await(step);
             } else {
                 cancel = remote::cancel;
-                response = remote.write(write, guard);
+                response = remote.write(write);
                 // Wait until this member has applied the transaction, so that the caller's next local read sees it.
                 if (!cluster.link().isOutOfSpace()) {
                     database.awaitBatch(response.getBatch(), retryTimeout());
@@ -305,7 +304,7 @@ public final class MemberServer implements Endpoint, AutoCloseable {
         }
 
         @Override
-        public Response read(Read read, RetryGuard guard) {
+        public Response read(Read read) {
             AtomicBoolean cancelled = new AtomicBoolean();
             cancel = () -> cancelled.set(true);
             admission(reads, read).join();

@@ -3,7 +3,6 @@ package dev.multipaxos.sql.session;
 import dev.multipaxos.sql.proto.SqlProto.Read;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Write;
-import dev.multipaxos.util.RetryGuard;
 import java.time.Duration;
 
 /** Executes requests for sessions: in this process if it is a member, and otherwise over the network. */
@@ -14,19 +13,17 @@ public interface Endpoint {
         /**
          * Sends a step of a transaction to the leader, and waits for the response.
          *
-         * @param guard the same guard for each attempt of the step
          * @throws PaxosException if no response arrives. The exception reports whether the step may have reached the
          *     leader
          */
-        Response write(Write write, RetryGuard guard);
+        Response write(Write write);
 
         /**
          * Executes a read, and waits for the response.
          *
-         * @param guard the same guard for each attempt of the read
          * @throws PaxosException if no response arrives
          */
-        Response read(Read read, RetryGuard guard);
+        Response read(Read read);
 
         /** Cancels the request that is in progress, if any. Any thread may call this. */
         void cancel();

@@ -7,7 +7,6 @@ import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.text.ParsedStatement;
-import dev.multipaxos.util.RetryGuard;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -22,7 +21,6 @@ import org.slf4j.LoggerFactory;
 final class LeaderTransaction {
     private final Sessions.Caller caller;
     private final Endpoint.Channel channel;
-    private final FamiliarStatements familiar;
     private final History history;
     private final Duration retryTimeout;
     private Write first;
@@ -44,7 +42,6 @@ final class LeaderTransaction {
     LeaderTransaction(Sessions.Caller caller, Write.Builder first, History history, Duration retryTimeout) {
         this.caller = caller;
         this.channel = caller.channel;
-        this.familiar = caller.familiar;
         this.first = numbered(first);
         this.staysOnMember = first.getMayUseSnapshot();
         this.history = history;
@@ -87,7 +84,6 @@ final class LeaderTransaction {
                 && statements.stream()
                         .allMatch(one -> ParsedStatement.of(one.getSql()).kind() == ParsedStatement.Kind.QUERY);
         Response response = send(statements, end);
-        familiar.addAll(statements.subList(0, Math.min(statements.size(), response.getResultsCount())));
         boolean violates = end == Write.End.COMMIT && response.getFailure().getKind() == Failure.Kind.CONSTRAINT;
         open = (end == Write.End.NONE || violates) && !response.getFailure().getRolledBack();
         history.replayed(response.getReplayedRowidsList());
@@ -116,13 +112,9 @@ final class LeaderTransaction {
         boolean commits = end == Write.End.COMMIT || end == Write.End.AUTO_COMMIT;
         boolean uncertain = false; // whether an earlier attempt may have committed, or may still commit
         RetryTimer timer = RetryTimer.of(retryTimeout, statements);
-        // Every member asks for a migration when it starts, so ending the retries would protect none of them.
-        RetryGuard guard = first.hasMigration() ? RetryGuard.lenient() : familiar.guard(statements);
         do {
             Write write;
-            if (guard.hasFailed()) {
-                write = next().setEnd(Write.End.RESOLVE).build();
-            } else if (steps > 0) {
+            if (steps > 0) {
                 write = next().addAllStatements(statements)
                         .setEnd(end)
                         .setStaysOpenAfterViolation(end == Write.End.COMMIT)
@@ -142,17 +134,8 @@ final class LeaderTransaction {
             }
             Response response;
             try {
-                RetryGuard applied = write.getEnd() == Write.End.RESOLVE ? RetryGuard.lenient() : guard;
-                response = timer.attempt(() -> channel.write(write, applied));
+                response = timer.attempt(() -> channel.write(write));
             } catch (PaxosException e) {
-                if (commits && guard.hasFailed() && write.getEnd() != Write.End.RESOLVE) {
-                    // The statements must not run again, but the next leader knows whether they have committed.
-                    uncertain = true;
-                    steps = 0;
-                    continue;
-                } else if (!commits && guard.hasFailed()) {
-                    throw guard.failure(); // Any other exception would invite a retry.
-                }
                 throw noResponse(commits && (uncertain || e.mayHaveBeenApplied()), e);
             }
             if (response.getStatus() == Response.Status.OK) {
@@ -163,9 +146,7 @@ final class LeaderTransaction {
                             true,
                             new PaxosException.Unavailable(response.getFailure().getMessage()));
                 }
-                if (guard.hasFailed() && response.getFailure().getKind() == Failure.Kind.CONFLICT) {
-                    throw guard.failure(); // The transaction has not committed. A conflict would invite a retry.
-                } else if (response.getFailure().getKind() == Failure.Kind.DISK_FULL) {
+                if (response.getFailure().getKind() == Failure.Kind.DISK_FULL) {
                     throw new PaxosException.DiskFull(response.getFailure().getMessage());
                 }
                 return response;
@@ -205,7 +186,7 @@ final class LeaderTransaction {
             open = false;
             try {
                 Write write = next().setEnd(Write.End.ABANDON).build();
-                new RetryTimer(retryTimeout).attempt(() -> channel.write(write, RetryGuard.lenient()));
+                new RetryTimer(retryTimeout).attempt(() -> channel.write(write));
             } catch (PaxosException e) {
                 LoggerFactory.getLogger(LeaderTransaction.class).debug("cannot release the write lock", e);
             }

@@ -15,7 +15,6 @@ import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.sqlite.SqlLimits;
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.wire.ErrorCode;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -30,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Sends a caller's requests to another process, and polls for the responses. A large request is sent in parts.
  *
  * <p>A transaction, cursor or snapshot ends with its connection, so the channel pins that connection. Requests about a
- * cursor or snapshot go to the member that has it, even after the process has moved to another leader.
+ * running query, cursor or snapshot go to its member, even after the process has moved to another leader.
  */
 public final class RemoteChannel implements Endpoint.Channel {
     private static final int PART_BYTES = 256 << 10;
@@ -55,9 +54,9 @@ public final class RemoteChannel implements Endpoint.Channel {
             this.send = send;
         }
 
-        private CompletableFuture<Reply> send(Call.Builder call, RetryGuard guard, Place place) {
+        private CompletableFuture<Reply> send(Call.Builder call, Place place) {
             Request request = Request.newBuilder().setCall(call).build();
-            return guard.appliedTo(() -> place.pin.appliedTo(() -> send.apply(request)));
+            return place.pin.appliedTo(() -> send.apply(request));
         }
     }
 
@@ -66,6 +65,11 @@ public final class RemoteChannel implements Endpoint.Channel {
         final ConnectionPin pin = new ConnectionPin();
         volatile long server; // the only member that can execute the requests; 0 if they follow the leader
         long lastServer; // the member that has completed the latest request
+
+        void stayOn(long member) {
+            server = member;
+            pin.setRouting(true);
+        }
     }
 
     private final Link link;
@@ -83,16 +87,14 @@ public final class RemoteChannel implements Endpoint.Channel {
     }
 
     @Override
-    public Response write(Write write, RetryGuard guard) {
-        // A first step may be waiting for the write lock, and a last step for its commit.
-        boolean onlyExecutes = write.getStep() > 0 && write.getEnd() == Write.End.NONE;
+    public Response write(Write write) {
         boolean staysOnMember = staysOnMember(write);
         transaction.server = staysOnMember ? transaction.lastServer : 0;
         transaction.pin.setRouting(staysOnMember);
         boolean staysOpen = false;
         try {
             Call.Builder call = Call.newBuilder().setWrite(true).setAnyMember(staysOnMember);
-            Response response = call(call, write.toByteString(), guard, transaction, onlyExecutes);
+            Response response = call(call, write.toByteString(), transaction);
             staysOpen = leavesOpen(write.getEnd(), response);
             return response;
         } finally {
@@ -116,7 +118,7 @@ public final class RemoteChannel implements Endpoint.Channel {
     }
 
     @Override
-    public Response read(Read read, RetryGuard guard) {
+    public Response read(Read read) {
         release(read);
         if (!read.hasStatement() && read.getCursor() == 0) {
             return Response.getDefaultInstance();
@@ -128,8 +130,7 @@ public final class RemoteChannel implements Endpoint.Channel {
         // A new snapshot begins on the leader, where a consistent read is cheapest.
         boolean anyMember = known != null || read.getConsistency().equals(Consistency.LOCAL.name());
         try {
-            Response response =
-                    call(Call.newBuilder().setAnyMember(anyMember), read.toByteString(), guard, place, true);
+            Response response = call(Call.newBuilder().setAnyMember(anyMember), read.toByteString(), place);
             if (response.getMore()) {
                 cursors.put(read.getCursor(), place);
             } else {
@@ -171,7 +172,7 @@ public final class RemoteChannel implements Endpoint.Channel {
                 .toByteString();
         try {
             for (Place place : places) {
-                call(Call.newBuilder().setAnyMember(true), request, RetryGuard.lenient(), place, true);
+                call(Call.newBuilder().setAnyMember(true), request, place);
             }
         } finally {
             places.forEach(this::unpinIfUnused);
@@ -188,13 +189,9 @@ public final class RemoteChannel implements Endpoint.Channel {
         return place.server != 0 ? place.server : link.server;
     }
 
-    /**
-     * Sends a request, and waits for its response.
-     *
-     * @param onlyExecutes whether a late response means that the statements are slow
-     */
+    /** Sends a request, and waits for its response. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // One thread at a time makes calls.
-    private Response call(Call.Builder call, ByteString request, RetryGuard guard, Place place, boolean onlyExecutes) {
+    private Response call(Call.Builder call, ByteString request, Place place) {
         if (request.size() > SqlLimits.REQUEST_BYTES) {
             return new SqlFailure(
                             Failure.Kind.TOO_LARGE,
@@ -215,7 +212,7 @@ public final class RemoteChannel implements Endpoint.Channel {
             boolean mayExecute = call.getWrite() && call.getServer() != 0 && to == request.size();
             CallResponse part;
             try {
-                part = timer.await(link.send(call, guard, place), this::cancel).getCall();
+                part = timer.await(link.send(call, place), this::cancel).getCall();
             } catch (IllegalArgumentException | PaxosException.NotExecuted e) {
                 if (to - sent < 2) {
                     throw e;
@@ -225,7 +222,7 @@ public final class RemoteChannel implements Endpoint.Channel {
             } catch (PaxosException e) {
                 throw failed(e, mayExecute, sent == request.size());
             }
-            if (place.server == 0) {
+            if (place.server != part.getServer()) { // The request has followed the leader.
                 link.server = part.getServer();
             }
             if (part.getStatus() == CallResponse.Status.PENDING) {
@@ -237,15 +234,16 @@ public final class RemoteChannel implements Endpoint.Channel {
                     cancel(); // The first request may have arrived before the call, or at another member.
                 }
                 timer.onProgress(part.getStalledMillis());
-                guard.onPending(onlyExecutes && sent == request.size());
+                if (!call.getWrite() && sent == request.size() && part.getStalledMillis() == 0) {
+                    place.stayOn(part.getServer()); // The query is running there.
+                }
             } else if (part.getStatus() == CallResponse.Status.DONE) {
                 sent = request.size();
                 response = response.concat(part.getData());
                 if (response.size() >= part.getResponseBytes()) {
                     place.lastServer = part.getServer();
                     if (!call.getWrite()) {
-                        place.server = part.getServer();
-                        place.pin.setRouting(true);
+                        place.stayOn(part.getServer());
                     }
                     return decoded(response);
                 }
@@ -284,6 +282,6 @@ public final class RemoteChannel implements Endpoint.Channel {
         Place place = current;
         Call.Builder cancel =
                 Call.newBuilder().setCaller(caller).setNumber(number).setServer(serverOf(place));
-        CompletableFuture<?> unused = link.send(cancel.setCancel(true).setAnyMember(true), RetryGuard.lenient(), place);
+        CompletableFuture<?> unused = link.send(cancel.setCancel(true).setAnyMember(true), place);
     }
 }

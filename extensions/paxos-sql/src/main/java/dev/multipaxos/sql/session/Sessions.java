@@ -20,7 +20,6 @@ public final class Sessions {
     static final class Caller {
         final long id = RANDOM.nextLong() | 1;
         final Endpoint.Channel channel;
-        final FamiliarStatements familiar; // shared by all callers
         long lastTransaction;
         long lastCursor;
 
@@ -30,8 +29,7 @@ public final class Sessions {
         /** The time after which the application abandons the current call; 0 if it sets no limit. */
         long callTimeoutMillis;
 
-        Caller(Endpoint endpoint, FamiliarStatements familiar) {
-            this.familiar = familiar;
+        Caller(Endpoint endpoint) {
             channel = endpoint.open(id);
         }
 
@@ -45,7 +43,6 @@ public final class Sessions {
     }
 
     private final Endpoint endpoint;
-    private final FamiliarStatements familiar = new FamiliarStatements();
     private final Set<String> loggedPragmas = ConcurrentHashMap.newKeySet();
     private final Deque<Caller> idle = new ConcurrentLinkedDeque<>();
 
@@ -56,7 +53,7 @@ public final class Sessions {
     /** {@return a new session in auto-commit mode} This method does not contact the cluster. */
     public Session open() {
         Caller pooled = idle.pollFirst();
-        Caller caller = pooled != null ? pooled : new Caller(endpoint, familiar);
+        Caller caller = pooled != null ? pooled : new Caller(endpoint);
         caller.waitingThreadId = 0;
         caller.callTimeoutMillis = 0;
         return new Session(caller, endpoint.retryTimeout(), this::logIgnored, () -> idle.addFirst(caller));

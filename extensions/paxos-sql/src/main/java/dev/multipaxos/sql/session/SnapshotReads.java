@@ -7,7 +7,6 @@ import dev.multipaxos.sql.proto.SqlProto.Read;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.sqlite.SqlFailure;
-import dev.multipaxos.util.RetryGuard;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -32,9 +31,8 @@ final class SnapshotReads {
     /** Runs a query on a snapshot of its own. */
     Cursor query(Read.Builder read) {
         RetryTimer timer = RetryTimer.of(retryTimeout, List.of(read.getStatement()));
-        RetryGuard guard = caller.familiar.guard(List.of(read.getStatement()));
         do {
-            Response response = send(read, guard, timer);
+            Response response = send(read, timer);
             if (response.getStatus() == Response.Status.OK) {
                 return cursor(read, response);
             }
@@ -48,10 +46,9 @@ final class SnapshotReads {
      */
     Cursor query(Read.Builder read, History history) {
         RetryTimer timer = RetryTimer.of(retryTimeout, List.of(read.getStatement()));
-        RetryGuard guard = caller.familiar.guard(List.of(read.getStatement()));
         do {
-            if (hasSnapshot || replay(read.build(), history, guard, timer)) {
-                Response response = sendInSnapshot(read, guard, timer);
+            if (hasSnapshot || replay(read.build(), history, timer)) {
+                Response response = sendInSnapshot(read, timer);
                 if (hasSnapshot) {
                     return cursor(read, response);
                 }
@@ -61,13 +58,13 @@ final class SnapshotReads {
     }
 
     /** Replays the earlier queries on a new snapshot, and returns false if that snapshot was lost too. */
-    private boolean replay(Read next, History history, RetryGuard guard, RetryTimer timer) {
+    private boolean replay(Read next, History history, RetryTimer timer) {
         if (!history.isComplete()) {
             throw History.lost();
         }
         for (Statement statement : history.replay()) {
             Read.Builder read = next.toBuilder().setStatement(statement).setFetchSize(0);
-            Response response = sendInSnapshot(read, guard, timer);
+            Response response = sendInSnapshot(read, timer);
             if (!hasSnapshot) {
                 return false;
             }
@@ -87,24 +84,19 @@ final class SnapshotReads {
         return true;
     }
 
-    private Response sendInSnapshot(Read.Builder read, RetryGuard guard, RetryTimer timer) {
-        Response response =
-                send(read.setSnapshot(hasSnapshot ? Read.Snapshot.CONTINUE : Read.Snapshot.BEGIN), guard, timer);
+    private Response sendInSnapshot(Read.Builder read, RetryTimer timer) {
+        Response response = send(read.setSnapshot(hasSnapshot ? Read.Snapshot.CONTINUE : Read.Snapshot.BEGIN), timer);
         hasSnapshot = response.getStatus() == Response.Status.OK;
         return response;
     }
 
-    private Response send(Read.Builder read, RetryGuard guard, RetryTimer timer) {
+    private Response send(Read.Builder read, RetryTimer timer) {
         Read request = read.setCursor(++caller.lastCursor).build();
-        Response response = timer.attempt(() -> caller.channel.read(request, guard));
-        if (response.getStatus() == Response.Status.OK) {
-            caller.familiar.addAll(List.of(read.getStatement()));
-        }
-        return response;
+        return timer.attempt(() -> caller.channel.read(request));
     }
 
     private Response sendOnce(Read.Builder read) {
-        return new RetryTimer(retryTimeout).attempt(() -> caller.channel.read(read.build(), RetryGuard.lenient()));
+        return new RetryTimer(retryTimeout).attempt(() -> caller.channel.read(read.build()));
     }
 
     private Cursor cursor(Read.Builder read, Response first) {

@@ -16,7 +16,6 @@ import dev.multipaxos.sql.session.Endpoint;
 import dev.multipaxos.sql.session.RemoteEndpoint;
 import dev.multipaxos.sql.session.Sessions;
 import dev.multipaxos.transport.netty.PaxosClient;
-import dev.multipaxos.util.RetryGuard;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,7 +43,7 @@ class TransferFailoverTest {
             Channel channel = real.open(caller);
             return new Channel() {
                 @Override
-                public Response write(Write write, RetryGuard guard) {
+                public Response write(Write write) {
                     if (failovers == 0 && writtenBytes > 4_500_000) {
                         for (SqlDatabase member : List.copyOf(members)) {
                             if (failovers == 0 && member.node().status().isLeader()) {
@@ -55,12 +54,12 @@ class TransferFailoverTest {
                         }
                     }
                     writtenBytes += write.getSerializedSize();
-                    return channel.write(write, guard);
+                    return channel.write(write);
                 }
 
                 @Override
-                public Response read(Read read, RetryGuard guard) {
-                    return channel.read(read, guard);
+                public Response read(Read read) {
+                    return channel.read(read);
                 }
 
                 @Override

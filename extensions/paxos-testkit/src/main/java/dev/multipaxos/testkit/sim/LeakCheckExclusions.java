@@ -126,7 +126,7 @@ final class LeakCheckExclusions {
             core.Configuration sets
             runtime.leadership.Leadership leader
             runtime.calls.CommandCheck term
-            runtime.calls.LeaderCalls leader runs voters
+            runtime.calls.LeaderCalls leader
             runtime.calls.ServiceRequestHandler disconnections
             runtime.group.PeerMessageDispatcher sender
             runtime.node.NodeEnvironment port
@@ -154,7 +154,7 @@ final class LeakCheckExclusions {
             transport.netty.server.PeerActivity reads
             transport.netty.server.SilenceDetector *
             transport.netty.NettyTransport peers
-            transport.netty.client.ServerLink cluster node voters
+            transport.netty.client.ServerLink cluster node
             transport.netty.client.Servers known leadersInTurn reported seeds failures turn
             transport.netty.client.ForeignServers configured
             # recent joins, which expire or have a fixed limit

@@ -4,13 +4,16 @@ import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
+import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.service.ConnectionPin;
 import dev.multipaxos.session.NumberedCall;
 import dev.multipaxos.session.PriorityCalls;
-import dev.multipaxos.util.CompletedReads;
-import dev.multipaxos.util.RetryGuard;
+import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 import dev.multipaxos.wire.Digest;
+import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.RefusalTexts;
+import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ReadTerms;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -70,18 +73,18 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
     /** Whether this is one of the {@link PriorityCalls}. It is set before the call is submitted. */
     boolean isPriority;
 
-    /** The class of a query before it was encoded. It is set before the call is submitted. */
-    Class<?> queryClass = Object.class;
-
-    /** The guard that the caller has applied to a query, if any. It is set before the call is submitted. */
-    @Nullable
-    RetryGuard callersGuard;
-
     /** The pin that the caller has applied to a query, if any. It is set before the call is submitted. */
     @Nullable
     ConnectionPin pin;
 
-    private @Nullable RetryGuard guard; // null until a query is first sent
+    /** The connection that has carried a query's last attempt. */
+    @Nullable
+    ConnectionActivity connection;
+
+    /** Keeps that connection open; null unless the member has reported the attempt as running. */
+    private @Nullable ConnectionPin runningPin;
+
+    private boolean hasCausedStop;
     private final Codec<R> results;
 
     /** A command's sequence number in the session; 0 until one is assigned. */
@@ -127,26 +130,9 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
         return request.freshness() == null;
     }
 
-    /** {@return the guard of this query's retries} The change feed runs no application code, and needs none. */
-    RetryGuard guard(CompletedReads completedReads) {
-        if (guard == null) {
-            boolean isRepeated = known != 0 && known != Digest.NOTHING; // a watch that has had a result
-            guard = callersGuard != null
-                    ? callersGuard
-                    : isFeed()
-                            ? RetryGuard.lenient()
-                            : new RetryGuard(() -> isRepeated || completedReads.isFamiliar(queryClass, payload));
-        }
-        return guard;
-    }
-
-    boolean hasSeenCrash() {
-        return guard != null && guard.hasSeenCrash();
-    }
-
-    /** {@return whether this query has failed because it may have made members crash} */
-    boolean mayBeFatal() {
-        return guard != null && guard.hasFailed();
+    /** {@return whether a member has named this query as the cause of its stop} */
+    boolean hasCausedStop() {
+        return hasCausedStop;
     }
 
     boolean prefersNearest() {
@@ -214,13 +200,13 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
 
     @Override
     void end(@Nullable Throwable why) {
-        leaveWindow();
+        endAttempt();
         super.end(why);
     }
 
     /** Records that the call was sent. */
     void markSent(long inFrame, long nowNanos, ResponseWindow through) {
-        leaveWindow();
+        endAttempt();
         if (!isLongPoll()) {
             window = through;
             windowGeneration = through.enter();
@@ -244,14 +230,54 @@ public final class ClientCall<R> extends PendingCall<R> implements NumberedCall 
         return nowNanos - unconfirmedSinceNanos;
     }
 
-    /** Restarts the timeout of the current attempt, because the member has reported that the query is still running. */
-    void markRunning(long nowNanos) {
+    /**
+     * Restarts the timeout of the current attempt, because the member has reported that the query is still running. The
+     * first report pins the connection, except for calls that only wait there (feeds, locks) or have their own pin.
+     */
+    void markRunning(long nowNanos, ConnectionPin.@Nullable Anchor anchor) {
         sentNanos = nowNanos;
+        if (runningPin == null && pin == null && !isFeed()) {
+            runningPin = new ConnectionPin();
+            runningPin.attach(anchor);
+        }
+    }
+
+    /** {@return whether the member still reports the query as running} */
+    boolean isRunning(long nowNanos, long timeoutNanos) {
+        return runningPin != null
+                && !Objects.requireNonNull(connection).isClosed()
+                && ConnectionActivity.waitedNanos(connection, sentNanos, nowNanos) <= timeoutNanos;
+    }
+
+    private void endAttempt() {
+        leaveWindow();
+        if (runningPin != null) {
+            runningPin.release();
+            runningPin = null;
+        }
+    }
+
+    /** Ends a query with a member's response, or returns false if the query must be retried. */
+    boolean endWith(ClientMessage.QueryResult response, int hostedGroup) {
+        if (response.status() == ClientMessage.Status.OK) {
+            succeed(response.payload(), hostedGroup, response.slot());
+        } else if (response.status() == ClientMessage.Status.QUERY_FAILED) {
+            String why = PeerText.oneLine(response.payload().toUtf8());
+            fail(RefusalTexts.codeOfResponse(response.code(), why).attachTo(new PaxosException.QueryFailed(why)));
+        } else if (response.status() == ClientMessage.Status.OVERLOADED) {
+            fail(new PaxosException.Overloaded(
+                    "the member is overloaded (Limits.pendingCalls, Limits.memoryBytes); try again later"));
+        } else if (response.hasCausedStop()) {
+            hasCausedStop = true;
+            fail(new PaxosException.QueryFailed("the query has stopped the member that ran it, and was not sent to"
+                    + " another. Find the cause in that member's log before you repeat the query"));
+        }
+        return hasEnded();
     }
 
     /** Records that the last submission was refused and will never take effect. */
     void refused() {
-        leaveWindow();
+        endAttempt();
         inFlight = false;
         frame = 0;
         submissions--;

@@ -82,7 +82,7 @@ public final class ClientWatch<R> implements Watch {
     private void onEnd(ClientCall<R> query, @Nullable R result, @Nullable Throwable failure) {
         if (ended.isDone()) {
             return;
-        } else if (failure != null && (failure instanceof PaxosException.NotHere || query.mayBeFatal())) {
+        } else if (failure != null && (failure instanceof PaxosException.NotHere || query.hasCausedStop())) {
             LOG.warn("a watch has ended: {}", failure.getMessage());
             fail(failure);
             return;
@@ -94,10 +94,7 @@ public final class ClientWatch<R> implements Watch {
         failures = 0;
         warned = false;
         long digest = query.digest();
-        if (digest == known && query.hasSeenCrash()) { // The query has asked for an immediate response.
-            sendQuery();
-            return;
-        } else if (digest == known) { // The member does not support watches, or the query was not a long poll.
+        if (digest == known) { // The member does not support watches, or the query was not a long poll.
             sendQueryLater();
             return;
         }

@@ -4,7 +4,6 @@ import dev.multipaxos.transport.netty.client.connect.ClientSettings;
 import dev.multipaxos.transport.netty.client.connect.Dialer;
 import dev.multipaxos.transport.netty.io.EventLoops;
 import dev.multipaxos.transport.netty.io.Resolver;
-import dev.multipaxos.util.CompletedReads;
 import io.netty.channel.EventLoop;
 
 /** A client's {@link Dialer}, together with the state that all of its connections and groups share. */
@@ -12,7 +11,6 @@ public final class Connector extends Dialer {
     private final StaleWatchWarning staleWatches = new StaleWatchWarning();
     private final SubmitFrames frames;
     private final ResponseBudget responses = new ResponseBudget();
-    private final CompletedReads completedReads = new CompletedReads();
 
     public Connector(ClientSettings settings, EventLoops loops, EventLoop loop, Resolver resolver) {
         super(settings, loops, loop, resolver);
@@ -32,10 +30,6 @@ public final class Connector extends Dialer {
 
     ResponseBudget responses() {
         return responses;
-    }
-
-    CompletedReads completedReads() {
-        return completedReads;
     }
 
     public long idleNanos() {

@@ -21,6 +21,7 @@ public final class GroupClient {
     private final ResponseWindow nearestWindow;
     private final QueryCalls queries;
     private final QueryCalls nearestReads;
+    private final DetachedReads detachedReads;
     private final @Nullable MembersCalls membershipCalls;
 
     /** The commands of the ordinary session. */
@@ -45,8 +46,9 @@ public final class GroupClient {
         this.nearestWindow = ResponseWindow.forQueries(connector.responses(), this::send);
         this.commands = newSession(locator, connector, false);
         this.sessions = List.of(commands);
-        this.queries = new QueryCalls(locator.leader(), connector, queryWindow);
-        this.nearestReads = new QueryCalls(locator.nearest(), connector, nearestWindow);
+        this.detachedReads = new DetachedReads(locator.leader(), connector, this::add);
+        this.queries = new QueryCalls(locator.leader(), connector, queryWindow, detachedReads);
+        this.nearestReads = new QueryCalls(locator.nearest(), connector, nearestWindow, detachedReads);
         this.membershipCalls = locator.membershipCalls();
         this.silence = new LeaderSilence(locator, connector.retryNanos());
         restartWait();
@@ -84,6 +86,10 @@ public final class GroupClient {
         return nearestReads;
     }
 
+    public DetachedReads detachedReads() {
+        return detachedReads;
+    }
+
     /** {@return whether any pending command or read should be sent to the leader} */
     public boolean needsLeader() {
         return hasCommands() || !queries.isEmpty();
@@ -109,7 +115,11 @@ public final class GroupClient {
     }
 
     private boolean isBusyBesidesNearestReads() {
-        return needsLeader() || hasMembershipCalls() || locator.isBusy() || commands.owesAcknowledgement();
+        return needsLeader()
+                || hasMembershipCalls()
+                || !detachedReads.isEmpty()
+                || locator.isBusy()
+                || commands.owesAcknowledgement();
     }
 
     private boolean hasMembershipCalls() {
@@ -279,6 +289,7 @@ public final class GroupClient {
             session.onTime(now, retryNanos);
             session.window().onTime(now);
         }
+        detachedReads.onTime();
         queryWindow.onTime(now);
         nearestWindow.onTime(now);
         if (isHeldBack()) {
@@ -308,6 +319,7 @@ public final class GroupClient {
         Predicate<ClientCall<?>> expires = call -> expire(call, now, locator.leader());
         sessions.forEach(session -> session.expire(expires, now));
         queries.removeIf(expires);
+        detachedReads.removeIf(expires);
         locator.removeDivertedIf(expires);
         nearestReads.removeIf(call -> expire(call, now, locator.nearest()));
         if (membershipCalls != null) {
@@ -373,6 +385,7 @@ public final class GroupClient {
         sessions.forEach(session -> session.removeIf(ends));
         queries.removeIf(ends);
         nearestReads.removeIf(ends);
+        detachedReads.removeIf(ends);
         locator.removeDivertedIf(ends);
     }
 
@@ -428,5 +441,6 @@ public final class GroupClient {
     private void onSessionAbandoned() {
         onLost(); // The locator makes the host forget where the group's responses go.
         locator.onSessionAbandoned();
+        detachedReads.retryAll();
     }
 }

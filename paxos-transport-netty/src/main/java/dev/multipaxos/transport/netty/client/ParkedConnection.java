@@ -3,22 +3,19 @@ package dev.multipaxos.transport.netty.client;
 import dev.multipaxos.service.ConnectionPin;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 import dev.multipaxos.transport.netty.client.connect.ServerConnection;
-import dev.multipaxos.transport.netty.client.connect.ServerFate;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.io.WriteQueue;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.peer.Hello;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * A connection that a {@link ServerLink} has left, and that stays open because it has a {@link ConnectionPin}. It
- * carries the queries that their pins route to it. It never reconnects: a query that it cannot complete goes to the
- * leader like any other. Owned by one event loop.
+ * carries the queries that their pins route to it, and the responses to {@link DetachedReads}. It never reconnects: a
+ * query that it cannot complete goes to the leader like any other. Owned by one event loop.
  */
 final class ParkedConnection implements ServerConnection.Listener, Route {
     private static final Logger LOG = LoggerFactory.getLogger(ParkedConnection.class);
@@ -28,30 +25,26 @@ final class ParkedConnection implements ServerConnection.Listener, Route {
 
     /** A connection at the moment when its link leaves it. */
     record Left(
-            ServerConnection connection,
-            ConnectionPin.Anchor anchor,
-            ServerFate fate,
-            ConnectionActivity activity,
-            int voters) {}
+            ServerConnection connection, ConnectionPin.Anchor anchor, HostPort server, ConnectionActivity activity) {}
 
     private final Left left;
     private final Connector connector;
     private final ClientRuntime runtime;
-    private final Consumer<ClientCall<?>> toLeader;
+    private final GroupClient calls;
     private final WriteQueue writeQueue;
     private final ResponseWindow window;
     private final QueryCalls queries;
     private boolean isClosed;
 
-    ParkedConnection(Left left, Connector connector, ClientRuntime runtime, Consumer<ClientCall<?>> toLeader) {
+    ParkedConnection(Left left, Connector connector, ClientRuntime runtime, GroupClient calls) {
         this.left = left;
         this.connector = connector;
         this.runtime = runtime;
-        this.toLeader = toLeader;
+        this.calls = calls;
         this.writeQueue = new WriteQueue(
                 2 * connector.settings().bytesMax() + connector.settings().frameBytesMax());
         this.window = ResponseWindow.forQueries(connector.responses(), this::send);
-        this.queries = new QueryCalls(this, connector, window);
+        this.queries = new QueryCalls(this, connector, window, calls.detachedReads());
         writeQueue.connected(left.connection().channel());
         left.connection().listen(this);
     }
@@ -90,7 +83,8 @@ final class ParkedConnection implements ServerConnection.Listener, Route {
     private void returnQueries() {
         queries.onLost();
         queries.removeIf(query -> {
-            toLeader.accept(query);
+            calls.addForLeader(query);
+            runtime.wake(calls);
             return true;
         });
     }
@@ -98,7 +92,8 @@ final class ParkedConnection implements ServerConnection.Listener, Route {
     @Override
     public void onMessage(ClientMessage message) {
         runtime.handle(() -> {
-            if (message instanceof ClientMessage.QueryResult result) {
+            if (message instanceof ClientMessage.QueryResult result
+                    && !calls.detachedReads().onResult(result)) {
                 queries.onResult(result);
             } else if (message instanceof ClientMessage.NotLeader refusal && queries.inFlight(refusal.id()) != null) {
                 queries.onRefused(refusal.id());
@@ -124,11 +119,6 @@ final class ParkedConnection implements ServerConnection.Listener, Route {
 
     @Override
     public void onClosed(ServerConnection gone) {
-        if (isClosed || gone.wasRefused()) {
-            left.fate().onExplained();
-        } else if (!gone.hasTimedOut() && isBusy()) {
-            left.fate().onBroken(false);
-        }
         isClosed = true;
         writeQueue.disconnected(gone.channel());
         writeQueue.discard();
@@ -138,7 +128,7 @@ final class ParkedConnection implements ServerConnection.Listener, Route {
     @Override
     public void leave(String why) {
         if (!isClosed) {
-            LOG.debug("closing the parked connection to {}: {}", left.fate(), why);
+            LOG.debug("closing the parked connection to {}: {}", left.server(), why);
             isClosed = true;
             left.connection().disconnect();
         }
@@ -160,11 +150,6 @@ final class ParkedConnection implements ServerConnection.Listener, Route {
     }
 
     @Override
-    public @Nullable ServerFate server() {
-        return isClosed ? null : left.fate();
-    }
-
-    @Override
     public ConnectionPin.Anchor anchor() {
         return left.anchor();
     }
@@ -172,11 +157,6 @@ final class ParkedConnection implements ServerConnection.Listener, Route {
     @Override
     public ConnectionActivity activity() {
         return left.activity();
-    }
-
-    @Override
-    public int voters() {
-        return left.voters();
     }
 
     @Override
@@ -189,7 +169,7 @@ final class ParkedConnection implements ServerConnection.Listener, Route {
 
     @Override
     public String lastError() {
-        return left.fate() + " has not responded";
+        return left.server() + " has not responded";
     }
 
     // The handshake is over, so the following methods are not called.

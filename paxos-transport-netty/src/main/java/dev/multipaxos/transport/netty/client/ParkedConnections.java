@@ -3,7 +3,6 @@ package dev.multipaxos.transport.netty.client;
 import dev.multipaxos.service.ConnectionPin;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** A client's {@linkplain ParkedConnection parked connections}, oldest first. Owned by one event loop. */
@@ -13,14 +12,14 @@ public final class ParkedConnections {
 
     private final Connector connector;
     private final ClientRuntime runtime;
-    private final Consumer<ClientCall<?>> toLeader;
+    private final GroupClient calls;
     private final List<ParkedConnection> parked = new ArrayList<>(0);
 
-    /** Creates an empty set. {@code toLeader} takes the queries that a parked connection cannot complete. */
-    public ParkedConnections(Connector connector, ClientRuntime runtime, Consumer<ClientCall<?>> toLeader) {
+    /** Creates an empty set. {@code calls} takes the queries that a parked connection cannot complete. */
+    public ParkedConnections(Connector connector, ClientRuntime runtime, GroupClient calls) {
         this.connector = connector;
         this.runtime = runtime;
-        this.toLeader = toLeader;
+        this.calls = calls;
     }
 
     void add(ParkedConnection.Left left) {
@@ -28,7 +27,7 @@ public final class ParkedConnections {
         if (parked.size() >= CONNECTIONS_MAX) {
             parked.remove(0).leave("too many connections are parked");
         }
-        parked.add(new ParkedConnection(left, connector, runtime, toLeader));
+        parked.add(new ParkedConnection(left, connector, runtime, calls));
     }
 
     /** Takes a query if its pin routes it to a parked connection, and returns whether it does. */

@@ -2,11 +2,7 @@ package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
-import dev.multipaxos.transport.netty.client.connect.ServerFate;
 import dev.multipaxos.util.Backoff;
-import dev.multipaxos.util.RetryGuard;
-import dev.multipaxos.wire.PeerText;
-import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ReadTerms;
 import dev.multipaxos.wire.client.ReadTerms.Guarantee;
@@ -19,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A client's pending queries. Queries have no side effects, so each attempt has its own id and needs no deduplication.
- * A query is resent until its deadline, unless its {@link RetryGuard} suspects it of crashing members.
+ * A query is resent until its deadline, unless a member still reports it as running, or names it as the cause of its
+ * stop (decision 78).
  *
  * Owned by one event loop.
  */
@@ -37,12 +34,14 @@ public final class QueryCalls {
     private final SubmitFrames frames;
     private final Connector connector;
     private final ResponseWindow window;
+    private final DetachedReads detached;
     private final ArrayDeque<ClientCall<?>> waiting =
             new ArrayDeque<>(1); // A client may have thousands of idle groups.
     /** The queries in flight, by the id of the frame that carried them. */
     private final LongObjectHashMap<ClientCall<?>> inFlight = new LongObjectHashMap<>(2);
 
-    QueryCalls(Route link, Connector connector, ResponseWindow window) {
+    QueryCalls(Route link, Connector connector, ResponseWindow window, DetachedReads detached) {
+        this.detached = detached;
         this.window = window;
         this.link = link;
         this.frames = connector.frames();
@@ -85,8 +84,8 @@ public final class QueryCalls {
 
     /** Sends the waiting queries. */
     void send(long now) {
-        ServerFate server = link.server();
-        for (int left = waiting.size(); left > 0 && server != null; left--) {
+        ConnectionActivity connection = link.isConnected() ? link.activity() : null;
+        while (connection != null && !waiting.isEmpty()) {
             ClientCall<?> query = waiting.element();
             if (query.watchedGroup() != 0 && query.watchedGroup() < link.hostedGroup()) {
                 waiting.remove()
@@ -95,17 +94,6 @@ public final class QueryCalls {
                                         + "\" was removed, and another group now has its name: start a new watch",
                                 List.of()));
                 continue;
-            }
-            RetryGuard guard = guard(query);
-            RetryGuard.Verdict verdict = guard.beforeSending(server, link.voters());
-            if (verdict == RetryGuard.Verdict.FAIL) {
-                waiting.remove().fail(guard.failure());
-                continue;
-            } else if (verdict == RetryGuard.Verdict.WAIT) {
-                waiting.add(waiting.remove());
-                continue;
-            } else if (guard.hasSeenCrash()) {
-                query.stopLongPolling(); // A response clears a watch of the suspicion.
             }
             if (!query.isLongPoll() && !window.admit()) {
                 return;
@@ -118,13 +106,8 @@ public final class QueryCalls {
             waiting.remove();
             query.markSent(frame, now, window);
             inFlight.put(frame, query);
-            guard.onSent(server);
-            server.onRead();
+            query.connection = connection;
         }
-    }
-
-    private RetryGuard guard(ClientCall<?> query) {
-        return query.guard(connector.completedReads());
     }
 
     /**
@@ -142,13 +125,16 @@ public final class QueryCalls {
      */
     public boolean hasTimedOut(long now, long retryNanos) {
         for (ClientCall<?> query : inFlight.values()) {
-            long timeoutNanos = Backoff.delay(retryNanos, RETRY_FACTOR_MAX * retryNanos, query.tries() - 1);
             long waitedNanos = ConnectionActivity.waitedNanos(link.activity(), query.sentNanos(), now);
-            if (waitedNanos - (query.known == 0 ? 0 : WATCH_NANOS) > timeoutNanos) {
+            if (waitedNanos - (query.known == 0 ? 0 : WATCH_NANOS) > timeoutNanos(query, retryNanos)) {
                 return true;
             }
         }
         return false;
+    }
+
+    static long timeoutNanos(ClientCall<?> query, long retryNanos) {
+        return Backoff.delay(retryNanos, RETRY_FACTOR_MAX * retryNanos, query.tries() - 1);
     }
 
     /** {@return whether any query in flight has been sent before} */
@@ -172,42 +158,23 @@ public final class QueryCalls {
         if (query == null) {
             ClientCall<?> running = inFlight.get(result.query());
             if (running != null) {
-                running.markRunning(connector.nanoTime());
-                // A watch stays in flight after its query has run, so the report would soon be outdated.
-                guard(running).onPending(!running.isWatch());
+                running.markRunning(connector.nanoTime(), link.anchor());
             }
             return;
         }
-        if (result.status() == ClientMessage.Status.STOPPED && result.payload().length() > 0) {
-            guard(query).onCrashed(link.voters());
-        } else {
-            guard(query).onResponse();
+        if (!query.endWith(result, link.hostedGroup())) {
+            requeue(query);
         }
         switch (result.status()) {
             case OK -> {
                 link.progress();
-                if (query.callersGuard == null) {
-                    connector.completedReads().add(query.queryClass, query.payload);
-                }
                 if (query.pin != null) {
                     query.pin.attach(link.anchor());
                 }
-                query.succeed(result.payload(), link.hostedGroup(), result.slot());
             }
-            case QUERY_FAILED -> {
-                String why = PeerText.oneLine(result.payload().toUtf8());
-                query.fail(
-                        RefusalTexts.codeOfResponse(result.code(), why).attachTo(new PaxosException.QueryFailed(why)));
-            }
-            case OVERLOADED ->
-                query.fail(new PaxosException.Overloaded(
-                        "the member is overloaded (Limits.pendingCalls, Limits.memoryBytes); try again later"));
-            case STOPPED -> {
-                requeue(query);
-                link.leave("it has stopped");
-            }
+            case QUERY_FAILED, OVERLOADED -> {}
+            case STOPPED -> link.leave("it has stopped");
             case UNKNOWN -> {
-                requeue(query);
                 if (query.known == 0) {
                     link.pause();
                 } else { // The watched result has not changed for some seconds.
@@ -215,10 +182,7 @@ public final class QueryCalls {
                     link.progress();
                 }
             }
-            case OUTSIDE_WINDOW, SESSION_EXPIRED, ALREADY_ACKNOWLEDGED, REFUSED -> {
-                requeue(query);
-                link.pause();
-            }
+            case OUTSIDE_WINDOW, SESSION_EXPIRED, ALREADY_ACKNOWLEDGED, REFUSED -> link.pause();
         }
     }
 
@@ -226,14 +190,17 @@ public final class QueryCalls {
     public void onRefused(long frame) {
         ClientCall<?> query = inFlight.remove(frame);
         if (query != null) {
-            guard(query).onResponse();
             requeue(query);
         }
     }
 
-    /** Requeues all queries in flight. */
+    /** Requeues the queries in flight, except those that stay with their member. */
     public void onLost() {
-        inFlight.values().forEach(this::requeue);
+        for (ClientCall<?> query : inFlight.values()) {
+            if (!detached.offer(query)) {
+                requeue(query);
+            }
+        }
         inFlight.clear();
     }
 

@@ -10,7 +10,6 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.service.ConnectionPin;
 import dev.multipaxos.session.PriorityCalls;
 import dev.multipaxos.transport.netty.client.connect.ClientSettings;
-import dev.multipaxos.util.RetryGuard;
 import dev.multipaxos.work.ScopedCarrier;
 import dev.multipaxos.work.WorkScope;
 import java.time.Duration;
@@ -72,8 +71,6 @@ public record RemoteCalls<C, R>(ClientThread thread, String group, Codec<C> comm
             return CompletableFuture.failedFuture(refusal);
         }
         if (!call.isCommand()) {
-            call.queryClass = command == null ? Object.class : command.getClass();
-            call.callersGuard = RetryGuard.applied();
             call.pin = ConnectionPin.applied();
         }
         thread.submit(call);

@@ -2,7 +2,6 @@ package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.service.ConnectionPin;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
-import dev.multipaxos.transport.netty.client.connect.ServerFate;
 import dev.multipaxos.wire.client.ClientMessage;
 import org.jspecify.annotations.Nullable;
 
@@ -21,10 +20,6 @@ public interface Route {
     /** {@return the group's id if the group runs on hosts; 0 for a standalone cluster} */
     int hostedGroup();
 
-    /** {@return the server that {@link #offer} sends to; null without a connection} */
-    @Nullable
-    ServerFate server();
-
     /** {@return the measurements of the connection on which responses are awaited; null without a connection} */
     @Nullable
     ConnectionActivity activity();
@@ -33,9 +28,6 @@ public interface Route {
     default ConnectionPin.@Nullable Anchor anchor() {
         return null;
     }
-
-    /** {@return the number of the group's voting members; 0 if it is unknown} */
-    int voters();
 
     /** Queues a copy of a message for the member. Returns false if there is no room or no connection. */
     boolean offer(ClientMessage message);

@@ -8,8 +8,8 @@ import dev.multipaxos.transport.netty.client.connect.ConnectionAttempt;
 import dev.multipaxos.transport.netty.client.connect.ConnectionRace;
 import dev.multipaxos.transport.netty.client.connect.ConnectionUser;
 import dev.multipaxos.transport.netty.client.connect.DirectSwitch;
+import dev.multipaxos.transport.netty.client.connect.RecoveryCheck;
 import dev.multipaxos.transport.netty.client.connect.ServerConnection;
-import dev.multipaxos.transport.netty.client.connect.ServerFate;
 import dev.multipaxos.transport.netty.client.connect.Target;
 import dev.multipaxos.transport.netty.connection.Connection;
 import dev.multipaxos.transport.netty.io.HostPort;
@@ -103,8 +103,7 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     /** Equal to {@link #opened}, but cleared as soon as the connection is abandoned. */
     private @Nullable ServerConnection admitted;
 
-    /** The server of {@link #opened}. */
-    private @Nullable ServerFate fate;
+    private @Nullable RecoveryCheck recovery; // for the last connection
 
     /** The address under which the server of {@link #opened} is known, even if it was reached through another. */
     private HostPort server;
@@ -112,7 +111,6 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     private @Nullable ConnectionActivity activity;
     private ConnectionPin.Anchor anchor = new ConnectionPin.Anchor(); // of the last connection
     private int node;
-    private int voters;
     private boolean knowsChanges;
     private boolean knowsReads;
     private long cluster;
@@ -192,11 +190,6 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     }
 
     @Override
-    public @Nullable ServerFate server() {
-        return admitted == null ? null : fate;
-    }
-
-    @Override
     public @Nullable ConnectionActivity activity() {
         return admitted == null ? null : activity;
     }
@@ -204,11 +197,6 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     @Override
     public ConnectionPin.Anchor anchor() {
         return anchor;
-    }
-
-    @Override
-    public int voters() {
-        return voters;
     }
 
     @Override
@@ -269,17 +257,9 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
         user.onReady();
     }
 
-    /** Closes the connection to a responsive member in order to try another. {@link User#onDisconnected} follows. */
+    /** Closes the connection in order to try another member. {@link User#onDisconnected} follows. */
     @Override
     public void leave(String why) {
-        ServerFate left = server();
-        if (left != null) {
-            left.onExplained();
-        }
-        disconnect(why);
-    }
-
-    private void disconnect(String why) {
         ServerConnection left = admitted;
         if (left != null) {
             lastError = server + ": " + why;
@@ -301,8 +281,7 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
         if (parked == null || !anchor.isPinned() || !left.channel().isActive()) {
             return false;
         }
-        parked.add(new ParkedConnection.Left(
-                left, anchor, Objects.requireNonNull(fate).renewed(), Objects.requireNonNull(activity), voters));
+        parked.add(new ParkedConnection.Left(left, anchor, server, Objects.requireNonNull(activity)));
         return true;
     }
 
@@ -315,7 +294,7 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
         if (admitted != null) {
             servers.failed(server);
             runtime.foreignServers().onRejected(server, code);
-            disconnect(why);
+            leave(why);
         }
     }
 
@@ -372,10 +351,12 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     public void onConnected(HostPort address, ConnectionAttempt winner) {
         race = null;
         server = address;
-        fate = new ServerFate(connector, this, address, winner);
-        activity = new ConnectionActivity(connector.nanoTime(), winner.handshakeNanos());
+        recovery = new RecoveryCheck(this, address, winner);
+        ConnectionActivity measured = new ConnectionActivity(connector.nanoTime(), winner.handshakeNanos());
+        activity = measured;
         anchor = new ConnectionPin.Anchor();
         ServerConnection connection = winner.adopt(this);
+        connection.channel().closeFuture().addListener(done -> measured.onClosed());
         opened = connection;
         if (winner.isRelayed()) {
             LOG.debug("{} relays the connection to {}", winner.server(), address);
@@ -396,7 +377,6 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     public void replaceConnection(ConnectionAttempt direct) {
         runtime.runTask(() -> {
             ServerConnection relayed = Objects.requireNonNull(opened);
-            Objects.requireNonNull(fate).onExplained();
             forget(relayed);
             if (!park(relayed)) {
                 relayed.disconnect();
@@ -460,7 +440,6 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     public void onMessage(ClientMessage message) {
         if (message instanceof ClientMessage.Description description) {
             instance.learn(description.instanceId());
-            voters = description.members().size();
         }
         runtime.handle(() -> user.onMessage(message));
     }
@@ -510,13 +489,10 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
         if (gone != opened) {
             return; // A direct connection has replaced it.
         }
-        ServerFate lost = server();
-        if (lost != null && (gone.wasRefused() || closed)) {
-            lost.onExplained();
-        } else if (lost != null && !gone.hasTimedOut()) {
-            lost.onBroken(choice == Choice.LEADER);
-        }
         if (admitted != null) {
+            if (choice == Choice.LEADER && !closed && !gone.wasRefused() && !gone.hasTimedOut()) {
+                Objects.requireNonNull(recovery).start(connector);
+            }
             connector.responses().onConnectionLost();
             servers.failed(server);
             lastError = server + ": the connection was lost";

@@ -8,6 +8,7 @@ public final class ConnectionActivity {
     private long roundTripNanos;
     private long heardNanos;
     private long transferNanos;
+    private boolean isClosed;
 
     /** Starts with the time of the handshake, which has taken at least two round trips. */
     public ConnectionActivity(long now, long handshakeNanos) {
@@ -41,6 +42,14 @@ public final class ConnectionActivity {
         return activity == null
                 ? now - sinceNanos
                 : Math.min(now - sinceNanos, now - activity.transferNanos) - distanceNanos(activity);
+    }
+
+    public void onClosed() {
+        isClosed = true;
+    }
+
+    public boolean isClosed() {
+        return isClosed;
     }
 
     public long heardNanos() {

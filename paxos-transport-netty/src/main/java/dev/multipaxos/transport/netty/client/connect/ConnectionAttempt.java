@@ -155,10 +155,6 @@ public final class ConnectionAttempt implements ServerConnection.Listener {
         return connection != null && connection.isRelayed();
     }
 
-    boolean wasRefused() {
-        return connection != null && connection.wasRefused();
-    }
-
     /** {@return whether a relay has reported that the requested member does not respond} */
     boolean isMemberUnreachable() {
         return isRelayed() && errorCode() == ErrorCode.MEMBER_UNREACHABLE;

@@ -8,7 +8,6 @@ import dev.multipaxos.transport.netty.client.GroupClient;
 import dev.multipaxos.transport.netty.client.Locator;
 import dev.multipaxos.transport.netty.client.Route;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
-import dev.multipaxos.transport.netty.client.connect.ServerFate;
 import dev.multipaxos.util.Backoff;
 import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
@@ -272,8 +271,9 @@ final class CatalogLocator implements Locator, Route {
             nearest.onNotLeader(from, notLeader.id());
             onNotLeader(from, notLeader);
         } else if (!(message instanceof ClientMessage.QueryResult result)
-                // Responses from the nearest host must not mask an unresponsive leader.
-                || (!nearest.onResult(from, result)
+                // Responses from other hosts must not mask an unresponsive leader.
+                || (!calls.detachedReads().onResult(result)
+                        && !nearest.onResult(from, result)
                         && (from == host || calls.queries().inFlight(result.query()) != null))) {
             calls.onResponse(message);
         }
@@ -330,18 +330,8 @@ final class CatalogLocator implements Locator, Route {
     }
 
     @Override
-    public @Nullable ServerFate server() {
-        return cluster.server(host);
-    }
-
-    @Override
     public @Nullable ConnectionActivity activity() {
         return cluster.activity(host == 0 ? tried : host);
-    }
-
-    @Override
-    public int voters() {
-        return hosts.size();
     }
 
     @Override

@@ -7,7 +7,6 @@ import dev.multipaxos.transport.netty.client.GroupClient;
 import dev.multipaxos.transport.netty.client.ServerLink;
 import dev.multipaxos.transport.netty.client.Servers;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
-import dev.multipaxos.transport.netty.client.connect.ServerFate;
 import dev.multipaxos.transport.netty.client.connect.Target;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.wire.WireException;
@@ -130,13 +129,6 @@ public final class HostCluster implements ClientRuntime.Cluster {
     String lastError(int host) {
         Link to = host == 0 ? discoveryLink : links.get(host);
         return to == null ? "no address is known" : to.link.lastError();
-    }
-
-    /** {@return the server of the connection to a host; null without a connection} */
-    @Nullable
-    ServerFate server(int host) {
-        Link to = links.get(host);
-        return to == null ? null : to.link.server();
     }
 
     /** {@return the measurements of the connection to a host; null without a connection} */

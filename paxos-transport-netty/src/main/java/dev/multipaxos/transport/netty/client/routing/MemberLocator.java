@@ -59,12 +59,7 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
         this.nearest.pairWith(leader);
         this.membershipCalls = new MembersCalls(leader);
         this.calls = new GroupClient(this, connector);
-        this.parked = new ParkedConnections(connector, runtime, this::sendToLeader);
-    }
-
-    private void sendToLeader(ClientCall<?> query) {
-        calls.addForLeader(query);
-        runtime.wake(calls);
+        this.parked = new ParkedConnections(connector, runtime, calls);
     }
 
     @Override
@@ -350,6 +345,11 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
         @Override
         public void onDisconnected() {
             calls.nearestReads().onLost();
+        }
+
+        @Override
+        public ParkedConnections parked() {
+            return parked;
         }
 
         @Override

@@ -5,7 +5,6 @@ import dev.multipaxos.transport.netty.client.Connector;
 import dev.multipaxos.transport.netty.client.QueryCalls;
 import dev.multipaxos.transport.netty.client.Route;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
-import dev.multipaxos.transport.netty.client.connect.ServerFate;
 import dev.multipaxos.wire.client.ClientMessage;
 import java.util.List;
 import java.util.Set;
@@ -203,6 +202,7 @@ final class NearestHostRoute implements Route {
         if (from == host && frame == 0) {
             forgetHost();
         } else if (from == host && reads().inFlight(frame) != null) {
+            reads().onRefused(frame);
             leave("it cannot serve reads");
         }
     }
@@ -246,18 +246,8 @@ final class NearestHostRoute implements Route {
     }
 
     @Override
-    public @Nullable ServerFate server() {
-        return cluster.server(host);
-    }
-
-    @Override
     public @Nullable ConnectionActivity activity() {
         return cluster.activity(host);
-    }
-
-    @Override
-    public int voters() {
-        return hosts.size();
     }
 
     @Override
