@@ -1,6 +1,5 @@
 package dev.multipaxos.session;
 
-import dev.multipaxos.PaxosException;
 import java.util.Deque;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
@@ -29,6 +28,9 @@ public final class OverloadRule<C extends OverloadRule.Call> {
         long budgetRefusals();
     }
 
+    public static final String REFUSAL = "this caller sends more commands than the cluster can serve for it before their"
+            + " deadlines; the command was not executed, try again later or send fewer commands";
+
     /** Rates are measured over at least this time. A period ends only with a response, so a pause lies within one. */
     private static final long PERIOD_NANOS = 500_000_000;
 
@@ -53,17 +55,12 @@ public final class OverloadRule<C extends OverloadRule.Call> {
     private double credit; // in commands
     private long resultsToRecover;
 
-    /** Creates the rule for a session. The refuser fails a call that was never sent, with {@link #refusal}. */
+    /** Creates the rule for a session. The refuser fails a call that was never sent, with {@link #REFUSAL}. */
     public OverloadRule(ClientSession<C> session, Consumer<C> refuser, long nowNanos) {
         this.session = session;
         this.refuser = refuser;
         this.unnumbered = new SessionQueue<>(this::refuse, nowNanos);
         this.periodStartNanos = nowNanos;
-    }
-
-    public static PaxosException refusal() {
-        return new PaxosException.Overloaded("this caller sends more commands than the cluster can serve for it before"
-                + " their deadlines; the command was not executed, try again later or send fewer commands");
     }
 
     /** {@return the calls that wait for their sequence numbers, because the session's window or the link is full} */

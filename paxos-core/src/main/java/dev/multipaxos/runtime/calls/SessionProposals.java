@@ -85,7 +85,7 @@ final class SessionProposals {
 
     private static void shed(ProposeCall<?> call) {
         call.requestBudget().countShed(1);
-        call.fail(OverloadRule.refusal());
+        call.fail(new PaxosException.Overloaded(OverloadRule.REFUSAL));
     }
 
     private void countResults(long nowNanos) {
@@ -266,7 +266,7 @@ final class SessionProposals {
             call.holdUntil(turnNanos + REFUSED_PAUSE_NANOS);
             unsent.add(call);
         } else if (session.take(call)) {
-            call.fail(OverloadRule.refusal());
+            call.fail(new PaxosException.Overloaded(OverloadRule.REFUSAL));
         }
     }
 

@@ -236,7 +236,7 @@ class ClientRetryTest {
 
     @ParameterizedTest
     @EnumSource
-    void commands_that_queue_up_in_the_client_are_refused_only_during_a_sustained_overload(Kind kind) {
+    void commands_that_queue_up_in_the_client_are_not_refused_while_they_fit_their_deadlines(Kind kind) {
         for (boolean isOverloaded : List.of(false, true)) {
             try (SteppedClient client = new SteppedClient(kind)) {
                 client.execute("opens the session");
@@ -256,9 +256,8 @@ class ClientRetryTest {
                 client.settle();
 
                 ClientCall<Object> last = calls.get(calls.size() - 1);
-                assertThat(last).isDone();
-                assertThat(last.isCompletedExceptionally()).isEqualTo(isOverloaded);
-                assertThat(client.cluster.executions("command 4999")).isEqualTo(isOverloaded ? 0 : 1);
+                assertThat(last).isCompleted();
+                assertThat(client.cluster.executions("command 4999")).isEqualTo(1);
             }
         }
     }

@@ -125,7 +125,7 @@ final class LeakCheckExclusions {
             core.Configuration sets
             runtime.leadership.Leadership leader
             runtime.calls.Forwarder senders
-            runtime.calls.LeaderCalls leader runs voters
+            runtime.calls.LeaderCalls leader
             runtime.calls.ServiceRequestHandler disconnections
             runtime.group.PeerMessageDispatcher sender
             runtime.node.NodeEnvironment port
@@ -153,7 +153,7 @@ final class LeakCheckExclusions {
             transport.netty.server.PeerActivity reads
             transport.netty.server.SilenceDetector *
             transport.netty.NettyTransport peers
-            transport.netty.client.ServerLink cluster node voters
+            transport.netty.client.ServerLink cluster node
             transport.netty.client.Servers known leadersInTurn reported seeds failures turn
             transport.netty.client.ForeignServers configured
             # recent joins, which expire or have a fixed limit

@@ -87,7 +87,7 @@ public final class CommandCalls {
         this.session = new ClientSession<>(isPriority ? PriorityCalls.WINDOW : Limits.SESSION_WINDOW);
         this.resends = new ResendWindow(session);
         this.resultsNanos = now;
-        this.overload = new OverloadRule<>(session, call -> call.fail(OverloadRule.refusal()), now);
+        this.overload = new OverloadRule<>(session, call -> call.fail(new PaxosException.Overloaded(OverloadRule.REFUSAL)), now);
         this.waiting = overload.unnumbered();
         this.window = window;
         this.link = link;
