@@ -66,17 +66,19 @@ final class ForwardPacer {
 
     /** Releases the flights that have ended, and returns how many more bytes may be forwarded now. */
     long room(long nowNanos) {
+        boolean isOverdue = false;
         for (Flight first = flights.peek(); first != null; first = flights.peek()) {
             long tookNanos = nowNanos - first.sentNanos();
             if (hasArrived(first, nowNanos)) {
                 window.onDelivered(tookNanos, first.bytesAhead() + first.bytes(), first.bytesAhead() == 0);
             } else if (mayBeInTransit(first)) {
-                boolean isOverdue = bytes > ByteWindow.BYTES_MIN && tookNanos > window.overdueNanos();
-                return isOverdue ? 0 : window.bytesMax() - bytes;
+                isOverdue = bytes > ByteWindow.BYTES_MIN && tookNanos > window.overdueNanos();
+                break;
             }
             bytes -= flights.remove().bytes();
         }
-        return window.bytesMax();
+        long roomBytes = window.bytesMax() - bytes;
+        return window.admits(flights.isEmpty(), roomBytes > 0 && !isOverdue, nowNanos) ? roomBytes : 0;
     }
 
     private boolean hasArrived(Flight flight, long nowNanos) {

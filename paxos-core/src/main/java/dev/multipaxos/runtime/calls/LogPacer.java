@@ -18,7 +18,10 @@ import java.util.ArrayDeque;
  */
 final class LogPacer {
     private static final int INITIAL_BYTES = 1 << 20;
-    private static final int INITIAL_COMMANDS = 1_024;
+
+    /** With the room that is kept for a full slot, this admits a first burst of 1,024 commands. */
+    private static final int INITIAL_COMMANDS = 1_024 * 4 / 3;
+
     private static final int COMMANDS_MIN = 2;
     private static final int COMMANDS_MAX = 1 << 28;
 
@@ -95,7 +98,7 @@ final class LogPacer {
             recentNanos = recentNanos == 0
                     ? commitNanos
                     : Math.min(commitNanos, recentNanos + (commitNanos - recentNanos) / RECENT_SLOTS);
-            wasApplySlower = progress.finishedNanos() - progress.chosenNanos() > commitNanos - window.latencyNanos();
+            wasApplySlower = progress.finishedNanos() - progress.chosenNanos() > commitNanos - window.latency().nanos();
         }
         int applied = (int) Math.min(COMMANDS_MAX, progress.commands() - before.commands());
         if (applied > 0) {
@@ -107,11 +110,11 @@ final class LogPacer {
 
     private void limitCommands(long spentNanos, int applied) {
         // A cost above the target would not lower the limit further, and one long pause would be remembered too long.
-        double countedNanos = Math.min((double) spentNanos, (double) applied * window.targetNanos());
+        double countedNanos = Math.min((double) spentNanos, (double) applied * window.latency().targetNanos());
         costNanos = (costNanos * history + countedNanos) / (history + applied);
         history = Math.min(HISTORY_COMMANDS, history + applied);
         double fitting =
-                Math.min(window.targetNanos() / Math.max(1, costNanos), commandsMax + (double) GROWTH * applied);
+                Math.min(window.latency().targetNanos() / Math.max(1, costNanos), commandsMax + (double) GROWTH * applied);
         commandsMax = (int) Math.max(COMMANDS_MIN, Math.min(COMMANDS_MAX, fitting));
     }
 
@@ -121,10 +124,10 @@ final class LogPacer {
 
     /** {@return whether another slot may be proposed} */
     boolean hasRoom(long nowNanos) {
-        return pending.isEmpty()
-                || (bytes < window.bytesMax()
-                        && commands + slotCommandsMax() <= commandsMax
-                        && (commands < OVERDUE_COMMANDS_MIN || !isOverdue(nowNanos)));
+        boolean fits = bytes < window.bytesMax()
+                && commands + slotCommandsMax() <= commandsMax
+                && (commands < OVERDUE_COMMANDS_MIN || !isOverdue(nowNanos));
+        return window.admits(pending.isEmpty(), fits, nowNanos);
     }
 
     /** {@return the number of commands that were proposed but not yet applied} */
@@ -151,7 +154,7 @@ final class LogPacer {
 
     /** {@return a low estimate of the time until a command that is proposed now is applied} */
     long soonestNanos() {
-        return Math.min(window.targetNanos(), Math.max(window.fastestNanos(), (long) (commands * costNanos)));
+        return Math.min(window.latency().targetNanos(), Math.max(window.latency().fastestNanos(), (long) (commands * costNanos)));
     }
 
     /** {@return the stage at which the pending slots spend most of their extra time} */

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.peer;
 
+import dev.multipaxos.util.LatencyEstimate;
 import java.util.ArrayDeque;
 
 /**
@@ -25,6 +26,7 @@ final class SendWindow {
     private record Mark(long probedNanos, long sentUpTo, long inFlightBytes) {}
 
     private final long queueNanos;
+    private final LatencyEstimate latency = new LatencyEstimate();
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(0);
     private final ArrayDeque<Mark> marks = new ArrayDeque<>(0);
 
@@ -35,7 +37,6 @@ final class SendWindow {
     private long acknowledgedUpTo;
 
     private long windowBytes = WINDOW_BYTES_MIN;
-    private long idleTripNanos; // The round trip without a queue of this window's making.
 
     /** Creates a window that delays other frames by about the given time plus one round trip. */
     SendWindow(long queueNanos) {
@@ -110,9 +111,8 @@ final class SendWindow {
         }
         acknowledgedUpTo = acknowledged.sentUpTo();
         long tripNanos = Math.max(1, nowNanos - probedNanos);
-        boolean wasNearlyIdle = windowBytes == WINDOW_BYTES_MIN;
-        idleTripNanos = wasNearlyIdle ? tripNanos : Math.min(idleTripNanos, tripNanos);
-        double fitting = (double) acknowledged.inFlightBytes() * (2 * idleTripNanos + queueNanos) / tripNanos;
+        latency.add(tripNanos, windowBytes == WINDOW_BYTES_MIN);
+        double fitting = (double) acknowledged.inFlightBytes() * (2 * latency.nanos() + queueNanos) / tripNanos;
         double grown = Math.max(windowBytes, 2 * acknowledged.inFlightBytes());
         windowBytes = (long) Math.max(WINDOW_BYTES_MIN, Math.min(WINDOW_BYTES_MAX, Math.min(fitting, grown)));
     }

@@ -93,7 +93,7 @@ final class LeakCheckExclusions {
             runtime.peer.SendWindow marks windowBytes
             runtime.peer.SentSlots *
             # overload control: limits, measurements and event counts. Queued and pending commands must return to zero.
-            runtime.calls.ByteWindow bytesMax slowerCount
+            runtime.calls.ByteWindow bytesMax
             runtime.calls.CallerQueue budgetRefusals
             runtime.calls.CommandQueue budgetRefusals
             runtime.calls.LogPacer commandsMax history

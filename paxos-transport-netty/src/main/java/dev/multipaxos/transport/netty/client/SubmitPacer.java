@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty.client;
 
+import dev.multipaxos.util.LatencyEstimate;
 import java.util.ArrayDeque;
 
 /**
@@ -17,10 +18,7 @@ final class SubmitPacer {
 
     private static final int INITIAL_BYTES = 128 << 10;
 
-    /** The target is at least this time plus one and a half latencies, which keeps a long link full. */
-    private static final long SLACK_NANOS = 150_000_000;
-
-    /** The target is also at least a command's remaining time divided by this number. */
+    /** The target is at least a command's remaining time divided by this number. */
     private static final int DEADLINE_DIVISOR = 4;
 
     /** A longer remaining time does not count, because the renewals of sessions and locks share the link. */
@@ -34,11 +32,11 @@ final class SubmitPacer {
     private record Flight(long sequence, long sentNanos, long leftNanos, long bytes, long bytesAhead) {}
 
     private final ArrayDeque<Flight> flights = new ArrayDeque<>(0);
+    private final LatencyEstimate latency = new LatencyEstimate();
     private long flightBytes;
     private long looseBytes; // in transit, but not yet part of a flight
     private long lastSequence;
     private long bytesMax = INITIAL_BYTES;
-    private long latencyNanos;
     private long tookNanos; // the time that the last delivered flight took
     private long deliveredNanos; // valid if tookNanos is not 0
     private boolean hasMissedDeadline;
@@ -76,7 +74,7 @@ final class SubmitPacer {
     private void onDelivered(Flight flight, long now) {
         deliveredNanos = now;
         tookNanos = Math.max(1, now - flight.sentNanos());
-        latencyNanos = flight.bytesAhead() < BYTES_MIN ? tookNanos : Math.min(latencyNanos, tookNanos);
+        latency.add(tookNanos, flight.bytesAhead() < BYTES_MIN);
         long targetNanos = targetNanos(flight);
         long fitting = (long) ((double) (flight.bytesAhead() + flight.bytes()) * targetNanos / tookNanos);
         // A flight that was in time may not have filled the link, so it shows only a lower bound.
@@ -85,7 +83,7 @@ final class SubmitPacer {
 
     private long targetNanos(Flight flight) {
         long leftNanos = Math.min(LEFT_NANOS_MAX, flight.leftNanos());
-        return Math.max(SLACK_NANOS + latencyNanos * 3 / 2, leftNanos / DEADLINE_DIVISOR);
+        return Math.max(latency.targetNanos(), leftNanos / DEADLINE_DIVISOR);
     }
 
     /**

@@ -1,0 +1,117 @@
+package dev.multipaxos.testkit.sim;
+
+import static dev.multipaxos.testkit.sim.ResourceCluster.MILLI;
+import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The windows follow the latency. {@link EfficiencyTrial} describes how to select seeds and parameters. */
+class LatencyEfficiencyTest {
+
+    /** Keeps a number of commands outstanding at a member from now on. */
+    private static void keepBusy(ResourceCluster cluster, int member, int outstanding, int commandBytes) {
+        List<Calls.Call> open = new ArrayList<>();
+        repeat(cluster, () -> {
+            open.removeIf(call -> call.endedAt >= 0);
+            while (open.size() < outstanding) {
+                open.add(cluster.propose(member, 0, commandBytes));
+            }
+        });
+    }
+
+    private static void repeat(ResourceCluster cluster, Runnable action) {
+        action.run();
+        cluster.after(10 * MILLI, () -> repeat(cluster, action));
+    }
+
+    private static double successesPerSecond(ResourceCluster cluster, int seconds) {
+        long begun = cluster.now();
+        cluster.pass(seconds * SECOND);
+        return (double) cluster.calls().endedIn(begun, cluster.now()).successes().count() / seconds;
+    }
+
+    /** Returns how long the commands of another session take, which wait only for the work in the log. */
+    private static double bystanderMillis(ResourceCluster cluster) {
+        int follower = cluster.others(cluster.leader()).get(0);
+        OpenLoopClient client = new OpenLoopClient(cluster, () -> follower, 100, 1);
+        cluster.pass(8 * SECOND);
+        client.rate(0);
+        return client.calls().millis(0.5);
+    }
+
+    @Test
+    void a_busy_leader_learns_that_the_round_trip_has_risen_and_fallen() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            cluster.roundTrip(20 * MILLI);
+            cluster.applyCost(4 * MILLI);
+            cluster.start();
+            int elections = cluster.elections();
+            keepBusy(cluster, cluster.leader(), 500, 100);
+            cluster.pass(8 * SECOND);
+
+            cluster.roundTrip(trial.draw("rttMillis", 200, 260) * MILLI);
+            cluster.pass(7 * SECOND);
+            trial.atLeast("share of the capacity", successesPerSecond(cluster, 8) / 250, 0.9);
+
+            cluster.roundTrip(20 * MILLI);
+            cluster.pass(SECOND);
+            // With the higher latency, the log would hold at least 450 ms of work.
+            trial.atMost("p50 of a bystander in ms", bystanderMillis(cluster), 300);
+            trial.atMost("elections", cluster.elections() - elections, 0);
+        });
+    }
+
+    @Test
+    @Tag("slow")
+    void a_full_link_stays_full_when_its_round_trip_rises() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            cluster.roundTrip(20 * MILLI);
+            cluster.limitLinks(1_000_000, 20 * MILLI);
+            cluster.start();
+            keepBusy(cluster, trial.draw("proposer", 1, 3), 600, 4_000);
+            cluster.pass(8 * SECOND);
+
+            cluster.roundTrip(trial.draw("rttMillis", 200, 260) * MILLI);
+            cluster.pass(10 * SECOND);
+
+            trial.atLeast("share of the link", successesPerSecond(cluster, 20) / 250, 0.9);
+        });
+    }
+
+    @Test
+    void a_burst_of_small_commands_takes_one_round_trip_from_the_leader() {
+        EfficiencyTrial.run((trial, cluster) -> checkBursts(trial, cluster, true));
+    }
+
+    @Test
+    void a_burst_of_small_commands_takes_two_round_trips_from_a_follower() {
+        EfficiencyTrial.run((trial, cluster) -> checkBursts(trial, cluster, false));
+    }
+
+    /** Sends the first burst of a cluster, and another one after an idle time. A burst takes 5 ms to arrive. */
+    private static void checkBursts(EfficiencyTrial trial, ResourceCluster cluster, boolean isAtLeader) {
+        int roundTripMillis = trial.draw("rttMillis", 80, 300);
+        // The first window of a host is smaller.
+        int commandBytes = trial.draw("commandBytes", 4, cluster.node(1) instanceof ResourceHost ? 4 : 32);
+        cluster.roundTrip(roundTripMillis * MILLI);
+        cluster.start();
+        int member = isAtLeader ? cluster.leader() : cluster.others(cluster.leader()).get(0);
+        for (int burst = 0; burst < 2; burst++) {
+            cluster.pass(burst * 30 * SECOND);
+            cluster.propose(member, 0, commandBytes); // An idle group of a host must open a new session.
+            cluster.awaitCalls();
+            long begun = cluster.now();
+            for (int i = 0; i < 1_000; i++) {
+                cluster.propose(member, 0, commandBytes);
+                cluster.pass(5);
+            }
+            cluster.awaitCalls();
+            Calls calls = cluster.calls().sentIn(begun, cluster.now());
+            trial.atMost("round trips", calls.millis(1) / roundTripMillis, isAtLeader ? 1.2 : 2.2);
+            trial.atLeast("share of successes", calls.share(Calls.Call::isSuccess), 1);
+        }
+    }
+}
