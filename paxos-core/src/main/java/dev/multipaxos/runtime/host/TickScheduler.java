@@ -4,6 +4,8 @@ import dev.multipaxos.Timing;
 import dev.multipaxos.runtime.loop.TimeSource;
 import java.util.ArrayDeque;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 
@@ -64,6 +66,7 @@ final class TickScheduler {
     private final ArrayDeque<Place> awake = new ArrayDeque<>(); // Ordered by time.
     private final TreeSet<Place> alarms = new TreeSet<>(Comparator.<Place>comparingLong(place -> place.nanos)
             .thenComparingInt(place -> place.group.own().number()));
+    private final Set<Place> batching = new LinkedHashSet<>();
     private final long lingerNanos;
     private long nowNanos;
     private long intervalNanos;
@@ -84,6 +87,11 @@ final class TickScheduler {
     void wake(Place place) {
         place.isSummoned = true;
         queue(place, awake);
+    }
+
+    /** Gives a group a turn at the next tick, because its batch may become due without further input. */
+    void awaitBatch(Place place) {
+        batching.add(place);
     }
 
     /** Schedules another visit for a group that was just visited. */
@@ -176,6 +184,8 @@ final class TickScheduler {
     void turn(long now, long interval) {
         intervalNanos = interval;
         nowNanos = now;
+        batching.forEach(place -> place.group.enqueue());
+        batching.clear();
         while (!alarms.isEmpty() && alarms.first().nanos - now <= 0) {
             hurry(alarms.first());
         }
