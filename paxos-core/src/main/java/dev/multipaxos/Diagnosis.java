@@ -311,7 +311,9 @@ final class Diagnosis {
             case APPLY_SLOW -> "Check the CPU of " + member + ", and the store that its state machine uses";
             case DISK_HANGS, DISK_SLOW -> "Check the disk of " + member + ", and the other processes that use it";
             case LAGS -> "Wait if the lag is decreasing; otherwise check the health of " + member + " and its link";
-            case LINK_SLOW -> "Send less data, or check the bandwidth and the route to " + member;
+            case LINK_SLOW ->
+                "Check whether this process or " + member + " is short of CPU, because the round trip includes their"
+                        + " waits for it. If neither is, check the load and the route of the link";
             case LINK_SILENT ->
                 "Check whether " + member + " is paused or blocked on its disk, and check the firewalls and proxies"
                         + " on the way";

@@ -95,7 +95,7 @@ public final class NodeHealth {
         ADDRESSES_INCOMPLETE(false),
         /** Some members hang, lag, or are much slower than others: {@link NodeStatus.Peers#slowdowns}. */
         MEMBERS_SLOW(false),
-        /** Some links are saturated or silent, or the leader is distant: {@link NodeStatus.Peers#slowdowns}. */
+        /** Some links respond late or not at all, or the leader is distant: {@link NodeStatus.Peers#slowdowns}. */
         LINKS_SLOW(false),
         /** A store refuses new data, such as ranges at their heap limit: {@link NodeStatus.Storage#storeFullReason}. */
         STORE_FULL(false),

@@ -25,7 +25,7 @@ public record Slowdown(int member, Cause cause, String detail) {
         DISK_SLOW,
         /** The member is many seconds behind, and none of the other causes explains it. */
         LAGS,
-        /** The round trip to the member is much longer than usual, because the link is saturated or degraded. */
+        /** The round trip to the member is much longer than usual, because of the link or a lack of CPU at its ends. */
         LINK_SLOW,
         /** The connection to the member is open, but the member does not respond on it. */
         LINK_SILENT,

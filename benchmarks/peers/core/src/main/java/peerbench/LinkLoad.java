@@ -45,14 +45,15 @@ final class LinkLoad {
         loader.ask("abandon", ANSWER_SECONDS);
     }
 
-    /** Writes a number of commands, and fails unless all of them succeed. */
-    void fill(int count, int outstanding, int payload) throws Exception {
+    /** Writes a number of commands, all of which must succeed, and returns the seconds that they took. */
+    double fill(int count, int outstanding, int payload) throws Exception {
         loader.ask("payload " + payload, ANSWER_SECONDS);
-        String errors =
-                loader.ask("fill " + count + " " + outstanding, ANSWER_SECONDS).get("errors");
+        Map<String, String> result = loader.ask("fill " + count + " " + outstanding, ANSWER_SECONDS);
+        String errors = result.get("errors");
         if (!errors.equals("0")) {
             throw new IOException(errors + " of " + count + " writes failed");
         }
+        return number(result, "seconds");
     }
 
     /** Waits, and returns the statistics of the responses since the previous call. */

@@ -6,11 +6,13 @@ import static peerbench.Results.put;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.Arrays;
 import java.util.Map;
 
 /** The scenarios of the {@link Links} measurement on one cluster. The benchmark's README describes each of them. */
 final class LinkScenarios {
     static final int SMALL_BYTES = 128;
+    private static final int TINY_BYTES = 16;
     private static final int BULK_BYTES = 4_096;
     private static final int REGIONS_RTT_MILLIS = 80;
     private static final int FORWARDING_RTT_MILLIS = 30;
@@ -48,7 +50,7 @@ final class LinkScenarios {
 
     private static int rttMillis(String name) {
         return switch (kind(name)) {
-            case "share", "latency" -> parameter(name);
+            case "share", "latency", "burst" -> parameter(name);
             case "catchup", "large" -> REGIONS_RTT_MILLIS;
             case "follower", "balancer" -> FORWARDING_RTT_MILLIS;
             default -> FAULT_RTT_MILLIS;
@@ -88,6 +90,7 @@ final class LinkScenarios {
         switch (kind(name)) {
             case "share" -> share(rttMillis, row);
             case "latency" -> latency(rttMillis, row);
+            case "burst" -> burst(rttMillis, row);
             case "catchup" -> catchUp(row);
             case "large" -> largeCommands(row);
             case "follower" -> throughFollower(row);
@@ -144,6 +147,16 @@ final class LinkScenarios {
         if (number(row, "n") > 0) {
             put(row, "roundtrips", number(row, "p50us") / 1e3 / rttMillis);
         }
+    }
+
+    private void burst(int rttMillis, Map<String, String> row) throws Exception {
+        double[] seconds = new double[5];
+        for (int i = 0; i < seconds.length; i++) {
+            Thread.sleep(3_000);
+            seconds[i] = load.fill(1_000, 1_000, TINY_BYTES);
+        }
+        Arrays.sort(seconds);
+        put(row, "roundtrips", seconds[seconds.length / 2] * 1e3 / rttMillis);
     }
 
     private void catchUp(Map<String, String> row) throws Exception {

@@ -26,6 +26,7 @@ final class Links extends Measurement {
             "latency300",
             "share150",
             "latency150",
+            "burst150",
             "share80",
             "latency80",
             "catchup",

@@ -39,6 +39,7 @@ final class LinksTable {
         add("share of the link at 80; 150; 300 ms (plain TCP: " + tcp + ")", "%.2f", "share", SHARES);
         String[] latencies = {"latency30", "latency80", "latency150", "latency300"};
         add("p50 at 500 commands/s, in round trips of 30; 80; 150; 300 ms", "%.2f", "roundtrips", latencies);
+        add("a burst of 1,000 commands, in round trips of 150 ms", "%.2f", "roundtrips", "burst150");
         add("elections on full links at 80; 150; 300 ms", "%.0f", "elections", SHARES);
         add("elections with commands of 1 MB", "%.0f", "elections", "large");
         add("pause when the leader's `apply` hangs, s", "%.1f", "seconds", "hungapply");

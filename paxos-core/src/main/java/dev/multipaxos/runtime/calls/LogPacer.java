@@ -98,7 +98,8 @@ final class LogPacer {
             recentNanos = recentNanos == 0
                     ? commitNanos
                     : Math.min(commitNanos, recentNanos + (commitNanos - recentNanos) / RECENT_SLOTS);
-            wasApplySlower = progress.finishedNanos() - progress.chosenNanos() > commitNanos - window.latency().nanos();
+            wasApplySlower = progress.finishedNanos() - progress.chosenNanos()
+                    > commitNanos - window.latency().nanos();
         }
         int applied = (int) Math.min(COMMANDS_MAX, progress.commands() - before.commands());
         if (applied > 0) {
@@ -110,11 +111,12 @@ final class LogPacer {
 
     private void limitCommands(long spentNanos, int applied) {
         // A cost above the target would not lower the limit further, and one long pause would be remembered too long.
-        double countedNanos = Math.min((double) spentNanos, (double) applied * window.latency().targetNanos());
+        double countedNanos = Math.min(
+                (double) spentNanos, (double) applied * window.latency().targetNanos());
         costNanos = (costNanos * history + countedNanos) / (history + applied);
         history = Math.min(HISTORY_COMMANDS, history + applied);
-        double fitting =
-                Math.min(window.latency().targetNanos() / Math.max(1, costNanos), commandsMax + (double) GROWTH * applied);
+        double fitting = Math.min(
+                window.latency().targetNanos() / Math.max(1, costNanos), commandsMax + (double) GROWTH * applied);
         commandsMax = (int) Math.max(COMMANDS_MIN, Math.min(COMMANDS_MAX, fitting));
     }
 
@@ -154,7 +156,9 @@ final class LogPacer {
 
     /** {@return a low estimate of the time until a command that is proposed now is applied} */
     long soonestNanos() {
-        return Math.min(window.latency().targetNanos(), Math.max(window.latency().fastestNanos(), (long) (commands * costNanos)));
+        return Math.min(
+                window.latency().targetNanos(),
+                Math.max(window.latency().fastestNanos(), (long) (commands * costNanos)));
     }
 
     /** {@return the stage at which the pending slots spend most of their extra time} */

@@ -106,7 +106,8 @@ public final class SharedWindow {
     }
 
     private boolean hasRoom(long nowNanos) {
-        boolean fits = bytes < ByteWindow.BYTES_MIN || (bytes < window.bytesMax() && !isOverdue(flights.getFirst(), nowNanos));
+        boolean fits =
+                bytes < ByteWindow.BYTES_MIN || (bytes < window.bytesMax() && !isOverdue(flights.getFirst(), nowNanos));
         return window.admits(flights.isEmpty(), fits, nowNanos);
     }
 

@@ -296,7 +296,9 @@ final class RunningGroup {
             // The apply thread may have finished before it was told to wake the loop, so request the turn here.
             owner.requestTurn();
         }
-        if (!loop.isCrowded() && replica.slotsInFlight() >= Batcher.SLOTS_IN_FLIGHT && !parts.batcher().isEmpty()) {
+        if (!loop.isCrowded()
+                && replica.slotsInFlight() >= Batcher.SLOTS_IN_FLIGHT
+                && !parts.batcher().isEmpty()) {
             loop.tickScheduler().awaitBatch(place);
         }
         quiescence.claim(false);

@@ -6,6 +6,7 @@ import java.util.List;
 final class FlowMutants {
 
     private static final String LINKS = "testkit.sim.LinkEfficiencyTest.";
+    private static final String LATENCY = "testkit.sim.LatencyEfficiencyTest.";
     private static final String FAULTS = "testkit.sim.FaultEfficiencyTest.";
     private static final String MEMBERS = "testkit.sim.SlowMemberEfficiencyTest.";
     private static final String OVERLOAD = "testkit.sim.OverloadEfficiencyTest.";
@@ -40,6 +41,20 @@ final class FlowMutants {
                                 "return (!isLong || longFrames.isAcknowledgedSince(dueNanos)) && shortOnesSettled;",
                                 "return nowNanos - dueNanos >= 0;")
                         .foundBy(LINKS + "a_follower_receives_each_command_about_once"),
+                Mutant.runtime(
+                                "calls/ByteWindow",
+                                "LATENCY_NEVER_EXPIRES",
+                                "a busy leader never learns that the round trip has risen",
+                                "return hasRoom && !isDraining;",
+                                "return hasRoom;")
+                        .foundBy(LATENCY + "a_busy_leader_learns_that_the_round_trip_has_risen_and_fallen"),
+                Mutant.runtime(
+                                "calls/ByteWindow",
+                                "QUEUE_COUNTS_AS_LATENCY",
+                                "a window takes its own queue for latency, and enlarges that queue",
+                                "latency.add(nanos, wasAlone);",
+                                "latency.add(nanos, true);")
+                        .foundBy(LATENCY + "a_narrow_link_keeps_a_short_queue"),
                 Mutant.core(
                                 "Lease",
                                 "ESTIMATE_LENGTHENS_LEASE",

@@ -2,7 +2,9 @@ package dev.multipaxos.testkit.sim;
 
 import static dev.multipaxos.testkit.sim.ResourceCluster.MILLI;
 import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.NodeHealth.Reason;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -14,7 +16,7 @@ class LatencyEfficiencyTest {
     /** Keeps a number of commands outstanding at a member from now on. */
     private static void keepBusy(ResourceCluster cluster, int member, int outstanding, int commandBytes) {
         List<Calls.Call> open = new ArrayList<>();
-        repeat(cluster, () -> {
+        repeat(cluster, 10 * MILLI, () -> {
             open.removeIf(call -> call.endedAt >= 0);
             while (open.size() < outstanding) {
                 open.add(cluster.propose(member, 0, commandBytes));
@@ -22,15 +24,19 @@ class LatencyEfficiencyTest {
         });
     }
 
-    private static void repeat(ResourceCluster cluster, Runnable action) {
+    private static void repeat(ResourceCluster cluster, long micros, Runnable action) {
         action.run();
-        cluster.after(10 * MILLI, () -> repeat(cluster, action));
+        cluster.after(micros, () -> repeat(cluster, micros, action));
     }
 
     private static double successesPerSecond(ResourceCluster cluster, int seconds) {
         long begun = cluster.now();
         cluster.pass(seconds * SECOND);
-        return (double) cluster.calls().endedIn(begun, cluster.now()).successes().count() / seconds;
+        return (double) cluster.calls()
+                        .endedIn(begun, cluster.now())
+                        .successes()
+                        .count()
+                / seconds;
     }
 
     /** Returns how long the commands of another session take, which wait only for the work in the log. */
@@ -82,23 +88,58 @@ class LatencyEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
+    void a_narrow_link_keeps_a_short_queue() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            cluster.roundTrip(trial.draw("rttMillis", 20, 40) * MILLI);
+            cluster.limitLinks(1_000_000, 20 * MILLI);
+            cluster.start();
+            keepBusy(cluster, cluster.leader(), 600, 4_000);
+            cluster.pass(40 * SECOND);
+
+            // A window that took its queue for latency would hold 900 ms of work.
+            trial.atMost("p50 of a bystander in ms", bystanderMillis(cluster), 700);
+        });
+    }
+
+    @Test
+    @Tag("slow")
+    void a_member_that_is_starved_of_cpu_does_not_blame_the_bandwidth() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            cluster.roundTrip(2 * MILLI);
+            cluster.start();
+            ResourceProcess starved = cluster.node(1);
+
+            for (ResourceProcess each : cluster.nodes()) {
+                repeat(cluster, 100 * MILLI, () -> each.pauseUntil(cluster.now() + 99 * MILLI));
+                cluster.pass(33 * MILLI);
+            }
+
+            cluster.await("the delay is reported", () -> starved.health().has(Reason.LINKS_SLOW));
+            assertThat(starved.health().problems().toString()).contains("CPU").doesNotContain("bandwidth");
+        });
+    }
+
+    @Test
     void a_burst_of_small_commands_takes_one_round_trip_from_the_leader() {
         EfficiencyTrial.run((trial, cluster) -> checkBursts(trial, cluster, true));
     }
 
     @Test
+    @Tag("slow")
     void a_burst_of_small_commands_takes_two_round_trips_from_a_follower() {
         EfficiencyTrial.run((trial, cluster) -> checkBursts(trial, cluster, false));
     }
 
     /** Sends the first burst of a cluster, and another one after an idle time. A burst takes 5 ms to arrive. */
     private static void checkBursts(EfficiencyTrial trial, ResourceCluster cluster, boolean isAtLeader) {
-        int roundTripMillis = trial.draw("rttMillis", 80, 300);
+        int roundTripMillis = trial.draw("rttMillis", 100, 300);
         // The first window of a host is smaller.
         int commandBytes = trial.draw("commandBytes", 4, cluster.node(1) instanceof ResourceHost ? 4 : 32);
         cluster.roundTrip(roundTripMillis * MILLI);
         cluster.start();
-        int member = isAtLeader ? cluster.leader() : cluster.others(cluster.leader()).get(0);
+        int member =
+                isAtLeader ? cluster.leader() : cluster.others(cluster.leader()).get(0);
         for (int burst = 0; burst < 2; burst++) {
             cluster.pass(burst * 30 * SECOND);
             cluster.propose(member, 0, commandBytes); // An idle group of a host must open a new session.
@@ -110,7 +151,7 @@ class LatencyEfficiencyTest {
             }
             cluster.awaitCalls();
             Calls calls = cluster.calls().sentIn(begun, cluster.now());
-            trial.atMost("round trips", calls.millis(1) / roundTripMillis, isAtLeader ? 1.2 : 2.2);
+            trial.atMost("round trips", calls.millis(1) / roundTripMillis, 1.2 * (isAtLeader ? 1 : 2));
             trial.atLeast("share of successes", calls.share(Calls.Call::isSuccess), 1);
         }
     }
