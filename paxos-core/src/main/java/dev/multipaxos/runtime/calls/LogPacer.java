@@ -18,7 +18,10 @@ import java.util.ArrayDeque;
  */
 final class LogPacer {
     private static final int INITIAL_BYTES = 1 << 20;
-    private static final int INITIAL_COMMANDS = 1_024;
+
+    /** With the room that is kept for a full slot, this admits a first burst of 1,024 commands. */
+    private static final int INITIAL_COMMANDS = 1_024 * 4 / 3;
+
     private static final int COMMANDS_MIN = 2;
     private static final int COMMANDS_MAX = 1 << 28;
 
@@ -90,7 +93,8 @@ final class LogPacer {
             recentNanos = recentNanos == 0
                     ? commitNanos
                     : Math.min(commitNanos, recentNanos + (commitNanos - recentNanos) / RECENT_SLOTS);
-            wasApplySlower = progress.finishedNanos() - progress.chosenNanos() > commitNanos - window.latencyNanos();
+            wasApplySlower = progress.finishedNanos() - progress.chosenNanos()
+                    > commitNanos - window.latency().nanos();
         }
         // Duplicates and deferred commands do not count here, because they would make the next commands look cheap.
         int applied = (int) Math.min(COMMANDS_MAX, progress.commands() - before.commands());
@@ -102,11 +106,12 @@ final class LogPacer {
 
     private void limitCommands(long spentNanos, int applied) {
         // A cost above the target would not lower the limit further, and one long pause would be remembered too long.
-        double countedNanos = Math.min((double) spentNanos, (double) applied * window.targetNanos());
+        double countedNanos = Math.min(
+                (double) spentNanos, (double) applied * window.latency().targetNanos());
         costNanos = (costNanos * history + countedNanos) / (history + applied);
         history = Math.min(HISTORY_COMMANDS, history + applied);
-        double fitting =
-                Math.min(window.targetNanos() / Math.max(1, costNanos), commandsMax + (double) GROWTH * applied);
+        double fitting = Math.min(
+                window.latency().targetNanos() / Math.max(1, costNanos), commandsMax + (double) GROWTH * applied);
         commandsMax = (int) Math.max(COMMANDS_MIN, Math.min(COMMANDS_MAX, fitting));
     }
 
@@ -116,15 +121,15 @@ final class LogPacer {
 
     /** {@return whether another slot may be proposed} */
     boolean hasRoom(long nowNanos) {
-        return pending.isEmpty()
-                || (bytes < window.bytesMax()
-                        && commands + slotCommandsMax() <= commandsMax
-                        && (commands < OVERDUE_COMMANDS_MIN || !isOverdue(nowNanos)));
+        boolean fits = bytes < window.bytesMax()
+                && commands + slotCommandsMax() <= commandsMax
+                && (commands < OVERDUE_COMMANDS_MIN || !isOverdue(nowNanos));
+        return window.admits(pending.isEmpty(), fits, nowNanos);
     }
 
     /** {@return the time that the links and disks need for a byte, at most} */
     double byteNanos() {
-        return (double) window.targetNanos() / window.bytesMax();
+        return (double) window.latency().targetNanos() / window.bytesMax();
     }
 
     long bytesMax() {
@@ -146,7 +151,9 @@ final class LogPacer {
 
     /** {@return a low estimate of the time until a command that is proposed now is applied} */
     long soonestNanos() {
-        return Math.min(window.targetNanos(), Math.max(window.fastestNanos(), (long) (commands * costNanos)));
+        return Math.min(
+                window.latency().targetNanos(),
+                Math.max(window.latency().fastestNanos(), (long) (commands * costNanos)));
     }
 
     /** {@return the stage at which the pending slots spend most of their extra time} */
