@@ -72,7 +72,10 @@ final class LogPacer {
         lastProposedNanos = nowNanos;
     }
 
-    /** Releases the slots that were applied, and adjusts the limits. */
+    /**
+     * Releases the slots that were applied, and adjusts the limits. A follower also measures the cost of commands,
+     * because all callers resend their backlogs as soon as it leads.
+     */
     void onProgress(ApplyProgress progress) {
         ApplyProgress before = seen;
         seen = progress;
@@ -84,10 +87,7 @@ final class LogPacer {
             bytes -= last.bytes();
             wasAlone |= last.bytesAhead() == 0;
         }
-        if (last == null) {
-            return;
-        }
-        if (last.number() == progress.slot()) {
+        if (last != null && last.number() == progress.slot()) {
             long commitNanos = progress.chosenNanos() - last.proposedNanos();
             window.onDelivered(commitNanos, last.bytesAhead() + last.bytes(), wasAlone);
             recentNanos = recentNanos == 0

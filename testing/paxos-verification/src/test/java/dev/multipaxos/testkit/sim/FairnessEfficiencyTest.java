@@ -89,6 +89,22 @@ class FairnessEfficiencyTest {
 
     @Test
     @Tag("slow")
+    void a_new_leader_keeps_the_backlog_of_an_import_out_of_the_log() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            double capacity = start(trial, cluster);
+            List<Integer> followers = cluster.others(cluster.leader());
+            new ClosedLoopClient(cluster, followers.get(0), COMMAND_BYTES, (int) (5 * capacity));
+            OpenLoopClient steady = client(cluster, followers.get(1), capacity / 10, 2_000);
+            cluster.pass(2 * SECOND);
+            cluster.await(cluster.node(cluster.leader()).transferLeadership(0, followers.get(0)));
+            cluster.pass(4 * SECOND);
+
+            checkNoFailure(trial, "the steady caller", steady.calls());
+        });
+    }
+
+    @Test
+    @Tag("slow")
     void cheap_commands_get_their_share_of_the_time_beside_expensive_ones() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.start();

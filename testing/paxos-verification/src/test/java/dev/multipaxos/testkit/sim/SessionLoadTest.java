@@ -141,6 +141,8 @@ class SessionLoadTest {
             cluster.limits = cluster.limits.withPendingCalls(1_000);
             start(trial, cluster);
             cluster.applyCost(20 * MILLI);
+            burst(cluster, cluster.leader(), 24); // The leader learns the cost.
+            cluster.awaitCalls();
             int member = trial.draw("proposer", 1, 3);
 
             List<Calls.Call> renewals = new ArrayList<>();
