@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CommandQueue {
     /** A backlog begins once a command has waited for this long, and ends when the queue is empty. */
-    private static final long BACKLOG_NANOS = 50_000_000;
+    static final long BACKLOG_NANOS = 50_000_000;
 
     /** A turn consists of one command, or of as many as fit into this time. */
     static final long TURN_NANOS = 1_000_000;

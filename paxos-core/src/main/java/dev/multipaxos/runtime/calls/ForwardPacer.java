@@ -81,6 +81,15 @@ final class ForwardPacer {
         return window.admits(flights.isEmpty(), roomBytes > 0 && !isOverdue, nowNanos) ? roomBytes : 0;
     }
 
+    /**
+     * {@return whether the forwards queue on the link} Only whole flights should follow them, because shorter frames
+     * share a connection with this node's votes.
+     */
+    boolean hasQueue(long nowNanos) {
+        return bytes > ByteWindow.BYTES_MIN
+                && nowNanos - flights.getFirst().sentNanos() > window.latency().nanos() + CommandQueue.BACKLOG_NANOS;
+    }
+
     private boolean hasArrived(Flight flight, long nowNanos) {
         ProposeCall<?> last = flight.last();
         return isConfirmed(last) || (last.isDone() && last.deadlineNanos() - nowNanos > 0);

@@ -170,6 +170,9 @@ final class SessionProposals {
         }
         resendDeferred();
         long roomBytes = forwards.room(nowNanos);
+        if (roomBytes > 0 && forwards.hasQueue(nowNanos) && unsent.isEmpty()) {
+            roomBytes = fillsFlight() ? Math.max(roomBytes, ForwardPacer.FLIGHT_BYTES) : 0;
+        }
         if (!isLinkFull || unsent.isEmpty()) {
             number(forwards.isUsed() ? roomBytes : Long.MAX_VALUE);
         }
@@ -180,6 +183,17 @@ final class SessionProposals {
         if (session.isOpen() && needsKeepAlive(nowNanos)) {
             target.send(session.keepAlive(nowNanos), null);
         }
+    }
+
+    private boolean fillsFlight() {
+        long bytes = 0;
+        for (ProposeCall<?> call : unnumbered) {
+            bytes += encodedBytes(call);
+            if (bytes >= ForwardPacer.FLIGHT_BYTES) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private boolean needsKeepAlive(long nowNanos) {
