@@ -9,15 +9,8 @@ public interface SpanContext {
     /** {@return whether the log has reached the feature level of {@link IdSpans}} */
     boolean permitsSpans();
 
-    /** Asks the group to reach that level. This changes no replicated state. */
-    default void wantSpans() {}
-
-    /** {@return whether a request table must use spans from now on} If not, this method asks for the level. */
+    /** {@return whether a request table must use spans from now on} */
     static boolean switchesAt(Object context) {
-        if (!(context instanceof SpanContext known)) {
-            return false;
-        }
-        known.wantSpans();
-        return known.permitsSpans();
+        return context instanceof SpanContext known && known.permitsSpans();
     }
 }

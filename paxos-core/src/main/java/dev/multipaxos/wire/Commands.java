@@ -164,11 +164,6 @@ public final class Commands {
         return (long) LONG.get(commands.array(), commands.offset() + index + ACKNOWLEDGED_BELOW_AT);
     }
 
-    /** {@return whether the first command of a validated batch belongs to the application} */
-    public static boolean beginsWithWork(Bytes commands) {
-        return kindAt(commands, 0) == Kind.APPLY && sessionAt(commands, 0) != MetadataUpdate.SESSION;
-    }
-
     /** {@return whether the first command of an unvalidated batch is of the kind {@link Kind#RAISE}} */
     static boolean mayRaise(Bytes commands) {
         return commands.length() >= OVERHEAD_BYTES && commands.get(KIND_AT) == RAISE;

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param valueBytes the maximum command size; 0 means the size set at bootstrap
  * @param frameBytes the maximum frame size; 0 means the size set at bootstrap
  * @param enabledLevel the highest level whose rules of execution, such as timers and order, apply. It is below {@code
- *     level} only in a group that has needed level 13, which must not enable those rules
+ *     level} only in a group at {@link #STANDARD}, which must not enable those rules
  */
 public record FeatureLevels(int level, int version, int valueBytes, int frameBytes, int enabledLevel) {
 
@@ -76,17 +76,23 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
      */
     public static final FeatureLevels FLOW = new FeatureLevels(12, 0, 0, 0);
 
-    /** Required for the locks that every group has. It enables none of the features of the lower levels. */
-    public static final FeatureLevels LOCKS = new FeatureLevels(13, 0, 0, 0, 0);
+    /**
+     * The level to which every group rises once all its members support it. It enables none of the features of the
+     * lower levels, because those depend on the state machine.
+     */
+    public static final FeatureLevels STANDARD = new FeatureLevels(13, 0, 0, 0, 0);
+
+    /** Required for the locks that every group has. */
+    public static final FeatureLevels LOCKS = STANDARD;
 
     /**
      * From this level on, a full session table defers commands instead of evicting a live session, and the log can
-     * record that a command was refused. Like {@link #LOCKS}, it enables none of the features of the lower levels.
+     * record that a command was refused.
      */
-    public static final FeatureLevels SESSIONS = LOCKS;
+    public static final FeatureLevels SESSIONS = STANDARD;
 
     /** From this level on, request tables do not compare the times of ids with log time. */
-    public static final FeatureLevels REQUEST_SPANS = LOCKS;
+    public static final FeatureLevels REQUEST_SPANS = STANDARD;
 
     private static final Parser<CommonProto.Levels> PARSER = HeaderFields.parser(CommonProto.Levels.parser());
 
@@ -141,7 +147,6 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
 
     /**
      * {@return a copy whose library level is at most 1} Level 1 is enough to read a {@link Command.Kind#RAISE} command.
-     * The leader therefore puts a higher level in that command only if a feature needs it.
      */
     public FeatureLevels asRaised() {
         return new FeatureLevels(Math.min(level, RAISE), version, valueBytes, frameBytes);

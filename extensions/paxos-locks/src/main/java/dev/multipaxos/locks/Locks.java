@@ -64,7 +64,7 @@ public final class Locks implements AutoCloseable {
 
     /**
      * Configures the locks that every group has. They work with any state machine, which never sees their commands.
-     * The first lock raises the group to feature level 13, and waits until all members support that level.
+     * Locks need feature level 13, so calls wait while a member runs a library below that level.
      *
      * @param group a {@link LocalGroup} or a {@link RemoteGroup}
      */

@@ -8,6 +8,7 @@ import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.FeatureLevels;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,6 +59,9 @@ public final class MemberOptions implements Cloneable {
 
     // Only the builder of a host sets these.
     public int groupsMax = 20_000;
+
+    /** The feature level that the member supports. Only simulations lower it, to act as an earlier library. */
+    public int libraryLevel = FeatureLevels.KNOWN;
 
     /** {@return a mutable list of the problems with the options that are single values} */
     public List<String> valueProblems() {

@@ -53,13 +53,6 @@ final class ApplyContext implements StateMachine.Context, SpanContext {
     }
 
     @Override
-    public void wantSpans() {
-        if (levels != null) {
-            levels.wantRequestSpans();
-        }
-    }
-
-    @Override
     public String toString() {
         return "slot " + slot + " at " + logTime;
     }

@@ -23,7 +23,6 @@ public final class ClusterFeatureLevels {
     private final int node;
     private final FeatureLevels own;
     private volatile FeatureLevels agreed = FeatureLevels.NONE;
-    private volatile boolean wantsRequestSpans;
     private FeatureLevels stored = FeatureLevels.NONE; // the levels in the state machine's own store, if it has one
 
     /**
@@ -40,15 +39,6 @@ public final class ClusterFeatureLevels {
     /** {@return the agreed levels, as far as this node has executed the log} Any thread may call this. */
     public FeatureLevels now() {
         return agreed;
-    }
-
-    void wantRequestSpans() {
-        wantsRequestSpans = true;
-    }
-
-    /** {@return whether the state machine is known to use a request table} Any thread may call this. */
-    public boolean wantsRequestSpans() {
-        return wantsRequestSpans;
     }
 
     /** {@return the version of the application that this node runs} */

@@ -113,9 +113,6 @@ public final class Execution<C, R> implements SlotExecution {
         if (durable != null) {
             sessions.track();
         }
-        if (RequestTables.areHeldBy(stateMachine)) {
-            levels.wantRequestSpans();
-        }
     }
 
     /**

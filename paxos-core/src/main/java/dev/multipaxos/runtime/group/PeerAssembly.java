@@ -93,7 +93,6 @@ final class PeerAssembly {
                 execution.usesEvents(),
                 network.handshake(),
                 network::connected);
-        upgrade.wantLocks(execution.locks()::isWanted);
         if (execution.hasService()) {
             upgrade.wantServices();
         }

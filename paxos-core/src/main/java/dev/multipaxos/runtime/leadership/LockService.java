@@ -140,12 +140,14 @@ public final class LockService {
 
         @Override
         public void onWaiting(long nowNanos) {
+            if (!parts.metadata().problem().isEmpty()) {
+                return;
+            }
             Ballot ballot = parts.leadership().ballot();
             boolean isEnabled = isEnabled();
-            if (!isEnabled && parts.locks().isWanted() && nowNanos - explainNanos >= 0) {
+            if (!isEnabled && nowNanos - explainNanos >= 0) {
                 end(LockResponse.NOT_ENABLED);
-            } else if ((!ballot.equals(sentIn) || isEnabled != wasEnabled || nowNanos - sentNanos >= RESEND_NANOS)
-                    && parts.metadata().problem().isEmpty()) {
+            } else if (!ballot.equals(sentIn) || isEnabled != wasEnabled || nowNanos - sentNanos >= RESEND_NANOS) {
                 sentIn = ballot;
                 sentNanos = nowNanos;
                 wasEnabled = isEnabled;

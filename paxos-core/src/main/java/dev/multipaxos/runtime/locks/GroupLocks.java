@@ -30,7 +30,6 @@ public final class GroupLocks {
     // Both are null until locks are used, because a host may have thousands of groups.
     private volatile @Nullable MemoryRecords records;
     private @Nullable LockRules rules;
-    private volatile boolean isWanted;
     // The restored cluster with this id has been running for at least ageNanos. These fields are only a hint, because
     // earlier library versions drop them.
     private long agedClusterId;
@@ -46,11 +45,6 @@ public final class GroupLocks {
     public synchronized void useClock(LongSupplier nanos) {
         clock = nanos;
         rules = null;
-    }
-
-    /** {@return whether the log has asked for a lock, so that the leader should enable locks} */
-    public boolean isWanted() {
-        return isWanted;
     }
 
     /** Registers a listener for the reply to the update with this id. The listener runs on the apply thread. */
@@ -86,7 +80,6 @@ public final class GroupLocks {
             } else if (isEnabled) {
                 reply = apply(logTimeMillis, update, listeners);
             } else if (kind == Kind.JOIN || kind == Kind.RAISE) {
-                isWanted = true;
                 return null; // The proposer repeats the command.
             }
             Waiter proposer = waiters.remove(id);

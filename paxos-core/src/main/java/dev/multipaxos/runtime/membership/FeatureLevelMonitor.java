@@ -55,20 +55,14 @@ public final class FeatureLevelMonitor {
         parts.handshake().require(now);
         parts.storage().require(now);
         LOG.info(
-                "node {}: every member has {}{}; a downgrade below that is no longer possible",
+                "node {}: every member has {}, and a library of feature level {};"
+ + " a downgrade below that is no longer possible",
                 self,
                 now,
-                library(now));
+                now.level());
         if (now.version() > before) {
             parts.listener().versionChanged(now.version());
         }
-    }
-
-    private static String library(FeatureLevels levels) {
-        if (levels.covers(FeatureLevels.SERVICES)) {
-            return ", and a library of feature level " + levels.level();
-        }
-        return levels.covers(FeatureLevels.EVENTS) ? ", and a library with timers" : "";
     }
 
     /**

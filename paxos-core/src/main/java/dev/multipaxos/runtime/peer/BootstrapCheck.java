@@ -147,7 +147,7 @@ public record BootstrapCheck(
     public static FeatureLevels levels(GroupConfig<?, ?> settings, BootstrapConfig bootstrapConfig) {
         Limits limits = settings.limits();
         return new FeatureLevels(
-                FeatureLevels.KNOWN,
+                settings.options().libraryLevel,
                 settings.version(),
                 limits.valueBytes() > bootstrapConfig.valueBytesMax() ? limits.valueBytes() : 0,
                 limits.frameBytes() > bootstrapConfig.frameBytesMax() ? limits.frameBytes() : 0);

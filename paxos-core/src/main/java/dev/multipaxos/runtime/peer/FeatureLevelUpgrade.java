@@ -44,12 +44,10 @@ public final class FeatureLevelUpgrade {
     private int levelOfTypes; // the highest level that a group type of this host uses
     private FeatureLevels proposed = FeatureLevels.NONE; // The levels proposed since this node became leader.
     private boolean due = true; // Whether a check is due.
-    private boolean checkedForLocks; // Whether locks were wanted at the last check.
     private String waitsFor = "";
     private @Nullable ClusterFeatureLevels ofHosts;
     private boolean servesRequests;
     private boolean ordersCommands;
-    private BooleanSupplier wantsLocks = () -> false;
     private LongSupplier instanceId = () -> InstanceId.UNKNOWN;
     private BooleanSupplier hasExecutedProposals = () -> false;
     private boolean hasCaughtUp; // Whether this node leads, and has executed the slots of all earlier leaders.
@@ -116,11 +114,6 @@ public final class FeatureLevelUpgrade {
         levelOfTypes = Math.max(levelOfTypes, level);
     }
 
-    /** Makes the leader raise the level to {@link FeatureLevels#LOCKS} while a condition holds. */
-    public void wantLocks(BooleanSupplier isWanted) {
-        wantsLocks = isWanted;
-    }
-
     /**
      * Lets this object recognize a new group.
      *
@@ -184,13 +177,10 @@ public final class FeatureLevelUpgrade {
 
     /** {@return a batch that must be proposed before all others; empty if there is none} */
     public Bytes next() {
-        // A request for a lock cannot wait for the periodic check, which a host skips while the group chooses values.
-        boolean locksWanted = wantsLocks.getAsBoolean();
-        if (!due && locksWanted == checkedForLocks) {
+        if (!due) {
             return Bytes.EMPTY;
         }
         due = false;
-        checkedForLocks = locksWanted;
         FeatureLevels known = agreed.now().raisedTo(proposed);
         if (isNoMore(wanted(identity.levels(), known), known)) {
             return Bytes.EMPTY;
@@ -244,8 +234,10 @@ public final class FeatureLevelUpgrade {
     }
 
     /**
-     * Returns the levels to propose, given the levels that all members support. The library level is raised only when a
-     * feature needs it. This node's state machine may use events (timers and the ends of sessions) while other members
+     * Returns the levels to propose, given the levels that all members support. Every group gets {@link
+     * FeatureLevels#STANDARD}, but events, services and order are enabled only for a state machine that uses them.
+     *
+     * <p>This node's state machine may use events (timers and the ends of sessions) while other members
      * still run an older state machine that cannot handle them. Events are therefore enabled only after all members
      * have reached this node's application version. The same applies to {@link FeatureLevels#SERVICES}, and to {@link
      * FeatureLevels#ORDER} if that level would enable events that the state machine uses. The hosts' catalog uses none
@@ -253,8 +245,8 @@ public final class FeatureLevelUpgrade {
      */
     private FeatureLevels wanted(FeatureLevels common, FeatureLevels known) {
         FeatureLevels wanted = common.asRaised();
-        if (common.covers(FeatureLevels.LOCKS)) {
-            wanted = wanted.raisedTo(FeatureLevels.LOCKS);
+        if (common.covers(FeatureLevels.STANDARD)) {
+            wanted = wanted.raisedTo(FeatureLevels.STANDARD);
         }
         boolean hasOwnVersion = common.version() >= identity.levels().version();
         if (isCatalog() && common.covers(FeatureLevels.HOSTS)) {
@@ -274,13 +266,12 @@ public final class FeatureLevelUpgrade {
 
     /** {@return the levels of the library that the state machine and its callers depend on} */
     private FeatureLevels needed() {
-        FeatureLevels needed = wantsLocks.getAsBoolean() ? FeatureLevels.LOCKS : FeatureLevels.NONE;
         if (ordersCommands) {
-            return needed.raisedTo(FeatureLevels.ORDER);
+            return FeatureLevels.ORDER;
         } else if (servesRequests) {
-            return needed.raisedTo(FeatureLevels.SERVICES);
+            return FeatureLevels.SERVICES;
         }
-        return usesEvents ? needed.raisedTo(FeatureLevels.EVENTS) : needed;
+        return usesEvents ? FeatureLevels.EVENTS : FeatureLevels.NONE;
     }
 
     private boolean isCatalog() {
@@ -297,13 +288,11 @@ public final class FeatureLevelUpgrade {
      * it until it is upgraded.
      *
      * <ol>
-     *   <li>Normally it supports nothing, so that it can be rolled back. On hosts, it supports what {@link #trust}
-     *       describes.
+     *   <li>It supports {@link FeatureLevels#STANDARD} if it last announced that level, and normally nothing else, so
+     *       that its application can be rolled back. On hosts, it also supports what {@link #trust} describes.
      *   <li>If the group is new, or lacks a feature that it needs, the member supports what it last announced.
      *   <li>If the group is new and this node has never met the member, the member runs the same library as this node.
      *       It also runs the same version of the application, unless the hosts' catalog records that version.
-     *   <li>If the group needs locks or the protection of sessions, and the member has been offline since this node
-     *       started, it supports them. A rolling upgrade never starts one member while another is down.
      * </ol>
      */
     private FeatureLevels ofOffline(int member, FeatureLevels known) {
@@ -313,10 +302,9 @@ public final class FeatureLevelUpgrade {
         if (isNew && !handshake.hasMet(member)) {
             FeatureLevels own = identity.levels();
             return levels.raisedTo(new FeatureLevels(own.level(), ofHosts == null ? own.version() : 0, 0, 0));
-        } else if (!isNew && wantsLocks.getAsBoolean() && !handshake.hasAnnounced(member)) {
-            return levels.raisedTo(FeatureLevels.LOCKS);
         }
-        return isNew || !known.covers(needed()) ? levels.raisedTo(handshake.levels(member)) : levels;
+        FeatureLevels announced = handshake.levels(member);
+        return levels.raisedTo(isNew || !known.covers(needed()) ? announced : announced.common(FeatureLevels.STANDARD));
     }
 
     /**
@@ -361,7 +349,9 @@ public final class FeatureLevelUpgrade {
         if ((servesRequests || isCatalog()) && !levels.covers(needed)) {
             return levels + ", and a library below feature level " + needed.level();
         }
-        return levels + (usesEvents && !levels.covers(FeatureLevels.EVENTS) ? ", and a library without timers" : "");
+        return usesEvents && !levels.covers(FeatureLevels.EVENTS)
+                ? levels + ", and a library without timers"
+                : levels + ", and a library of feature level " + levels.level();
     }
 
     /** {@return the members that are not known to support this node's levels, with the reasons} */

@@ -334,9 +334,9 @@ public final class Handshake {
         return true;
     }
 
-    /** {@return a sentence that explains which required levels a peer lacks; empty if it lacks none} */
+    /** {@return a sentence that explains which required levels a peer lacks; empty if none are known} */
     public String lack(int node) {
-        return isLagging(node) ? "node " + node + " " + ClusterFeatureLevels.lack(levels(node), required) : "";
+        return isLagging(node) && hasAnnounced(node) ? "node " + node + " " + ClusterFeatureLevels.lack(levels(node), required) : "";
     }
 
     /** Raises the levels that peers must support. */
@@ -543,7 +543,7 @@ public final class Handshake {
     }
 
     /** {@return whether a peer has announced its levels since this node started} */
-    boolean hasAnnounced(int node) {
+    private boolean hasAnnounced(int node) {
         KnownStorage storage = storages.get(node);
         return storage != null && storage.hasAnnounced();
     }

@@ -47,12 +47,10 @@ class GroupLocksTest {
     }
 
     @Test
-    void a_command_below_the_feature_level_only_asks_for_the_level() {
+    void a_command_below_the_feature_level_changes_nothing_and_gets_no_reply() {
         List<LockReply> replies = new ArrayList<>();
         locks.awaitReply(1, replies::add);
-        assertThat(locks.isWanted()).isFalse();
         locks.execute(NOW, 1, update(Kind.JOIN, "a", 1), false);
-        assertThat(locks.isWanted()).isTrue();
         assertThat(replies).isEmpty();
         assertThat(locks.capture()).isEmpty();
         assertThat(locks.with(List.of())).isEmpty();

@@ -16,7 +16,6 @@ import dev.multipaxos.wire.peer.HelloCodec;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 class FeatureLevelUpgradeTest {
@@ -76,22 +75,35 @@ class FeatureLevelUpgradeTest {
         assertThat(next(featureLevelUpgrade)).isEqualTo(new FeatureLevels(1, 2, 0, 0));
     }
 
-    /** A host skips the periodic checks of a group that keeps choosing values, such as repeated requests for a lock. */
     @Test
-    void the_first_request_for_a_lock_raises_the_level_without_a_periodic_check() {
+    void level_13_is_raised_once_all_members_support_it_and_enables_neither_timers_nor_order() {
         FeatureLevels own = new FeatureLevels(FeatureLevels.KNOWN, 0, 0, 0);
         FeatureLevelUpgrade upgrade = featureLevelUpgrade(own);
-        AtomicBoolean isWanted = new AtomicBoolean();
-        upgrade.wantLocks(isWanted::get);
+        connectPeer(2, 1, own);
+        assertThat(next(upgrade)).as("nothing is known of node 3").isEqualTo(FeatureLevels.NONE);
+        connectPeer(3, 1, FeatureLevels.FLOW);
+        assertThat(next(upgrade)).as("node 3 supports only level 12").isEqualTo(FeatureLevels.NONE);
+        connectPeer(3, 2, own);
+
+        assertThat(next(upgrade)).isEqualTo(new FeatureLevels(13, 0, 0, 0, 1));
+    }
+
+    @Test
+    void an_offline_member_that_announced_level_13_holds_back_only_the_version_and_the_limits() {
+        FeatureLevels own = new FeatureLevels(FeatureLevels.KNOWN, 2, 16 << 20, 64 << 20);
         connectPeer(2, 1, own);
         connectPeer(3, 1, own);
-        assertThat(next(upgrade)).isEqualTo(FeatureLevels.NONE);
+        connected.remove(3);
 
-        isWanted.set(true);
-        assertThat(FeatureLevels.raisedBy(upgrade.next()))
-                .isNotNull()
-                .extracting(FeatureLevels::level)
-                .isEqualTo(FeatureLevels.LOCKS.level());
+        assertThat(next(featureLevelUpgrade(own))).isEqualTo(new FeatureLevels(13, 0, 0, 0, 1));
+    }
+
+    @Test
+    void a_member_that_has_been_offline_since_the_start_is_not_reported_to_run_an_old_library() {
+        handshake.pinned(new KnownStorage(0, 3, 3).peerStorageRecord());
+        handshake.require(FeatureLevels.STANDARD);
+
+        assertThat(handshake.lack(3)).isEmpty();
     }
 
     @Test
@@ -107,23 +119,24 @@ class FeatureLevelUpgradeTest {
     @Test
     void timers_are_enabled_once_the_leader_uses_them_and_all_members_run_the_leaders_versions() {
         ClusterFeatureLevels known = new ClusterFeatureLevels(1, new FeatureLevels(FeatureLevels.KNOWN, 9, 0, 0));
-        FeatureLevels own = new FeatureLevels(FeatureLevels.KNOWN, 2, 0, 0);
+        FeatureLevels own = new FeatureLevels(FeatureLevels.KNOWN, 3, 0, 0);
         FeatureLevelUpgrade idle = new FeatureLevelUpgrade(
                 identity(1, 1, own), 1, 1, known, false, handshake, () -> Set.copyOf(connected));
         FeatureLevelUpgrade featureLevelUpgrade =
                 new FeatureLevelUpgrade(identity(1, 1, own), 1, 1, known, true, handshake, () -> Set.copyOf(connected));
         connectPeer(2, 1, own);
-        connectPeer(3, 1, new FeatureLevels(FeatureLevels.KNOWN, 1, 0, 0));
-        assertThat(next(featureLevelUpgrade))
-                .as("the application on node 3 may not support timers")
-                .isEqualTo(new FeatureLevels(1, 1, 0, 0));
-        connectPeer(3, 2, new FeatureLevels(FeatureLevels.EVENTS.level() - 1, 2, 0, 0));
-        assertThat(next(featureLevelUpgrade))
+        connectPeer(3, 1, new FeatureLevels(FeatureLevels.EVENTS.level() - 1, 2, 0, 0));
+        FeatureLevelUpgrade sameVersion = new FeatureLevelUpgrade(identity(1, 1, new FeatureLevels(FeatureLevels.KNOWN, 2, 0, 0)), 1, 1, known, true, handshake, () -> connected);
+        assertThat(next(sameVersion))
                 .as("the library on node 3 does not support timers")
                 .isEqualTo(new FeatureLevels(1, 2, 0, 0));
+        connectPeer(3, 2, new FeatureLevels(FeatureLevels.KNOWN, 2, 0, 0));
+        assertThat(next(featureLevelUpgrade))
+                .as("the application on node 3 may not support timers")
+                .isEqualTo(new FeatureLevels(13, 2, 0, 0, 1));
         connectPeer(3, 3, own);
-        assertThat(next(idle)).as("this leader does not use timers").isEqualTo(new FeatureLevels(1, 2, 0, 0));
-        assertThat(next(featureLevelUpgrade)).isEqualTo(new FeatureLevels(FeatureLevels.EVENTS.level(), 2, 0, 0));
+        assertThat(next(idle)).as("this leader does not use timers").isEqualTo(new FeatureLevels(13, 3, 0, 0, 1));
+        assertThat(next(featureLevelUpgrade)).isEqualTo(new FeatureLevels(13, 3, 0, 0, FeatureLevels.EVENTS.level()));
         assertThat(next(featureLevelUpgrade)).as("already proposed").isEqualTo(FeatureLevels.NONE);
     }
 

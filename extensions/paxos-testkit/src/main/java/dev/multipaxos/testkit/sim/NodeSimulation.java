@@ -11,6 +11,7 @@ import dev.multipaxos.wire.peer.Envelope;
 import dev.multipaxos.wire.peer.PeerCodec;
 import dev.multipaxos.wire.peer.PeerFrames;
 import java.time.Duration;
+import dev.multipaxos.wire.FeatureLevels;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -53,6 +54,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
     private final Clients clients;
     private final Observer observer;
     private final @Nullable Rollout rollout; // null unless the workload has two releases
+    private final boolean startsWithEarlierLibrary;
 
     NodeSimulation(long seed, SimulationConfig config, Workload<?, ?> workload, FaultHook faultHook) {
         this.seed = seed;
@@ -86,6 +88,15 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
         if (rollout != null) {
             load.follow(rollout);
         }
+        // An application's workload may rely on the current rules, so only those of this package meet the earlier ones.
+        this.startsWithEarlierLibrary = seed % 2 != 0
+                && rollout == null
+                && workload.getClass().getPackageName().equals(NodeSimulation.class.getPackageName());
+    }
+
+    /** {@return the feature level of the library in a version of the application} */
+    int libraryLevel(int version) {
+        return startsWithEarlierLibrary && version == 0 ? FeatureLevels.STANDARD.level() - 1 : FeatureLevels.KNOWN;
     }
 
     @Override

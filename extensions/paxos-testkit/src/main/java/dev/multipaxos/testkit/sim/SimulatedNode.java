@@ -348,6 +348,7 @@ final class SimulatedNode extends SimulatedProcess {
             options.limits = swarm.limits(upgrades);
             options.retention = swarm.retention();
             options.version = version;
+            options.libraryLevel = simulation.libraryLevel(version);
             options.forceOnLoop = alwaysSyncsOnLoop();
             options.joinConfig = stranger == null || !swarm.isInitialMember(id)
                     ? simulation.changes().joinConfig(id, storage)
@@ -392,7 +393,7 @@ final class SimulatedNode extends SimulatedProcess {
             version = rollout.starts(this);
         }
         if (stranger == null) {
-            invariantChecker.levels().starts(id, swarm.levels(version, upgrades));
+            invariantChecker.levels().starts(id, swarm.levels(simulation.libraryLevel(version), version, upgrades));
         }
     }
 

@@ -394,9 +394,9 @@ record Swarm(
     }
 
     /** {@return the feature levels that a node supports after this many upgrades} */
-    FeatureLevels levels(int version, int upgrades) {
+    FeatureLevels levels(int libraryLevel, int version, int upgrades) {
         return new FeatureLevels(
-                FeatureLevels.KNOWN,
+                libraryLevel,
                 version,
                 upgrades == 0 ? 0 : limits(upgrades).valueBytes(),
                 0);

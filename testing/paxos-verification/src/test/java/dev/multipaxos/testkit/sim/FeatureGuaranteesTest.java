@@ -46,6 +46,7 @@ class FeatureGuaranteesTest {
 
     private static final int BEFORE_TIMERS = 4;
     private static final int BEFORE_ORDER = 9;
+    private static final int BEFORE_SPANS = 12;
 
     /** Appends each command to the state as a decimal digit. */
     private static class Digits extends Sum {
@@ -205,6 +206,18 @@ class FeatureGuaranteesTest {
     @EnumSource(Kind.class)
     void members_keep_the_order_of_their_calls_while_one_runs_a_library_without_order(Kind kind) {
         checkOrder(withOldMember(kind, Feature.ORDER, BEFORE_ORDER, 2));
+    }
+
+    @ParameterizedTest
+    @EnumSource(Kind.class)
+    void a_busy_group_follows_the_old_rules_until_its_last_member_supports_level_13(Kind kind) {
+        ReleaseCluster cluster = withOldMember(kind, Feature.REQUEST_IDS, BEFORE_SPANS, 2);
+        Member leader = cluster.leader();
+        assertThat(cluster.await(leader.propose(1))).as("an id from long ago").isCompletedWithValue(0L);
+
+        cluster.start(2, 3);
+        long nextYear = cluster.network.currentTimeMillis() + Duration.ofDays(365).toMillis();
+        cluster.await("an id from a wrong clock is executed", () -> cluster.await(leader.propose(nextYear)).join() == 1);
     }
 
     @Test

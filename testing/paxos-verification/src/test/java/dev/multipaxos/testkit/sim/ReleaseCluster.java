@@ -70,7 +70,8 @@ final class ReleaseCluster {
             options.member(id, membership);
             options.bind = address(id);
             options.storage = storage;
-            options.transport = transport(level);
+            options.transport = transport();
+            options.libraryLevel = level;
             options.limits = LIMITS;
             options.version = version;
             if (kind == Kind.HOSTS) {
@@ -89,13 +90,8 @@ final class ReleaseCluster {
                     });
         }
 
-        private Transport transport(int level) {
-            return proxy(Transport.class, (unused, method, arguments) -> {
-                if (method.getName().equals("start")) {
-                    arguments[2] = announcing(level, (Transport.Receiver) arguments[2]);
-                }
-                return losesFrames && method.getName().equals("send") ? true : method.invoke(endpoint, arguments);
-            });
+        private Transport transport() {
+            return proxy(Transport.class, (unused, method, arguments) -> losesFrames && method.getName().equals("send") ? true : method.invoke(endpoint, arguments));
         }
 
         CompletableFuture<Long> propose(long command) {
@@ -188,34 +184,6 @@ final class ReleaseCluster {
 
     private static <T> T proxy(Class<T> type, InvocationHandler handler) {
         return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
-    }
-
-    private static Transport.Receiver announcing(int level, Transport.Receiver receiver) {
-        return proxy(Transport.Receiver.class, (unused, method, arguments) -> {
-            Object result = method.invoke(receiver, arguments);
-            if (!method.getName().equals("hello") || !(HelloCodec.decode((Bytes) result) instanceof Hello.Member own)) {
-                return result;
-            }
-            return HelloCodec.encode(new Hello.Member(
-                    own.version(),
-                    own.cluster(),
-                    own.group(),
-                    own.from(),
-                    own.to(),
-                    own.storageId(),
-                    own.bootCount(),
-                    own.position(),
-                    own.bootstrapRecord(),
-                    own.incarnationId(),
-                    new FeatureLevels(level, own.levels().version(), 0, 0),
-                    own.address(),
-                    own.priority(),
-                    own.kind(),
-                    own.firstChange(),
-                    own.zone(),
-                    own.instanceId(),
-                    own.restartPoint()));
-        });
     }
 
     /** Starts or restarts members with the current library. */
