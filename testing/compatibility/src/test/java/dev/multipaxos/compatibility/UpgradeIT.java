@@ -110,7 +110,8 @@ class UpgradeIT {
     /**
      * The test also covers three special cases. The addresses of two initial members use spellings of localhost that
      * the current version normalizes. The journal of one member is corrupted before its upgrade, and that member
-     * recovers the lost data from its peers. Snapshots are sent in both directions between the versions.
+     * recovers the lost data from its peers. Snapshots are sent in both directions between the versions. Once all
+     * members are upgraded, only the previous release can open their data.
      */
     @ParameterizedTest
     @MethodSource("versions")
@@ -132,9 +133,19 @@ class UpgradeIT {
         damage(2);
         cluster.replace(2, today(version));
         assertThat(cluster.log(2)).contains("is damaged");
+        cluster.replace(1, earlier(version));
+        cluster.replace(1, today(version));
         cluster.replace(3, today(version));
-        for (int id = 1; id <= 3; id++) {
-            cluster.replace(id, earlier(version));
+        await().atMost(TIMEOUT).until(() -> cluster.log(3).contains("feature level 13; a downgrade"));
+        if (version.equals(Version.previous())) {
+            for (int id = 1; id <= 3; id++) {
+                cluster.replace(id, earlier(version));
+            }
+        } else {
+            cluster.stop(3);
+            cluster.start(3, earlier(version));
+            assertThat(cluster.member(3).awaitExit()).isNotZero();
+            cluster.start(3, today(version));
         }
 
         cluster.stopClientsAndVerify();

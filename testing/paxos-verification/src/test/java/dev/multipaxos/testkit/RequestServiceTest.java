@@ -422,7 +422,7 @@ class RequestServiceTest {
 
         node(1).propose("command").join();
 
-        assertThat(Requirement.decode(disk.required()).levels()).isEqualTo(FeatureLevels.SERVICES);
+        assertThat(Requirement.decode(disk.required()).levels().level()).isEqualTo(FeatureLevels.STANDARD.level());
     }
 
     @Test

@@ -95,11 +95,13 @@ class VersionsTest {
 
     private PaxosNode<Bytes, Long> start(int id, int version) {
         last = new Versions();
+        Timing timing = Timing.defaults().withCallDeadline(Cluster.LONG);
         PaxosNode<Bytes, Long> node = PaxosNode.builder(last, Codec.bytes(), Codec.int64())
                 .member(id, members)
                 .storage(disks.computeIfAbsent(id, none -> new MemoryStorage()))
                 .transport(watched(id))
-                .timing(Timing.defaults().withCallDeadline(Cluster.LONG))
+                // The earlier member only pretends, so it must not lead: it would raise the level.
+                .timing(id == earlier ? timing.withElectionTimeout(Cluster.LONG.dividedBy(2)) : timing)
                 .limits(limits)
                 .version(version)
                 .listener(new NodeListener() {
@@ -326,14 +328,11 @@ class VersionsTest {
 
     @Test
     void a_membership_change_waits_until_the_library_of_every_member_supports_it() throws Exception {
+        int follower = 3;
+        earlier = follower;
         bootstrap(0);
         assertThat(versionAt(1)).isZero();
         int leader = requireNonNull(nodes.get(1)).status().leader();
-        int follower = leader % 3 + 1;
-        stop(follower);
-        Cluster.await(() -> connectedTo(follower) == 0);
-        earlier = follower;
-        start(follower, 0);
         Cluster.await(() -> connectedTo(follower) == 2);
 
         MembershipChange change =
