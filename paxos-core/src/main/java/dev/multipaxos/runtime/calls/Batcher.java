@@ -145,8 +145,8 @@ public final class Batcher {
             @Nullable Downstream downstream) {
         this.grace = grace;
         this.downstream = downstream;
-        this.waiting = new CommandQueue(
-                requestBudget, downstream == null ? () -> false : downstream::isOrdered, this::refuse);
+        this.waiting =
+                new CommandQueue(requestBudget, downstream == null ? () -> false : downstream::isOrdered, this::refuse);
         this.batchBytes = batchBytes;
         this.grownBytesMax = batchBytes;
         this.requestBudget = requestBudget;

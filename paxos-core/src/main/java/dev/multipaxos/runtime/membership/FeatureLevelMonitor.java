@@ -56,7 +56,7 @@ public final class FeatureLevelMonitor {
         parts.storage().require(now);
         LOG.info(
                 "node {}: every member has {}, and a library of feature level {};"
- + " a downgrade below that is no longer possible",
+                        + " a downgrade below that is no longer possible",
                 self,
                 now,
                 now.level());

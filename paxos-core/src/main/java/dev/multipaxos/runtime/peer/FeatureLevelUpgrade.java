@@ -378,12 +378,13 @@ public final class FeatureLevelUpgrade {
                 LOG.warn("timers and sessionEnded stay disabled until every member is upgraded and running: {}", now);
             }
             LOG.info(
-                    "node {} supports {}; the cluster stays at {} until every member supports the same: {}",
+                    "node {} supports {}, and feature level {}; the cluster stays at {}, and level {},"
+                            + " until every member supports the same: {}",
                     identity.node(),
                     identity.levels(),
-                    agreed.now()
-                            .raisedTo(new FeatureLevels(
-                                    FeatureLevels.KNOWN, 0, 0, 0)), // Only the application's part is raised.
+                    identity.levels().level(),
+                    agreed.now().raisedTo(FeatureLevels.STANDARD), // The text then describes only the application.
+                    raised.level(),
                     now);
         }
         waitsFor = now;

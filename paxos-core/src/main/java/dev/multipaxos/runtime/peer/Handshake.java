@@ -336,7 +336,9 @@ public final class Handshake {
 
     /** {@return a sentence that explains which required levels a peer lacks; empty if none are known} */
     public String lack(int node) {
-        return isLagging(node) && hasAnnounced(node) ? "node " + node + " " + ClusterFeatureLevels.lack(levels(node), required) : "";
+        return isLagging(node) && hasAnnounced(node)
+                ? "node " + node + " " + ClusterFeatureLevels.lack(levels(node), required)
+                : "";
     }
 
     /** Raises the levels that peers must support. */

@@ -126,7 +126,14 @@ class FeatureLevelUpgradeTest {
                 new FeatureLevelUpgrade(identity(1, 1, own), 1, 1, known, true, handshake, () -> Set.copyOf(connected));
         connectPeer(2, 1, own);
         connectPeer(3, 1, new FeatureLevels(FeatureLevels.EVENTS.level() - 1, 2, 0, 0));
-        FeatureLevelUpgrade sameVersion = new FeatureLevelUpgrade(identity(1, 1, new FeatureLevels(FeatureLevels.KNOWN, 2, 0, 0)), 1, 1, known, true, handshake, () -> connected);
+        FeatureLevelUpgrade sameVersion = new FeatureLevelUpgrade(
+                identity(1, 1, new FeatureLevels(FeatureLevels.KNOWN, 2, 0, 0)),
+                1,
+                1,
+                known,
+                true,
+                handshake,
+                () -> connected);
         assertThat(next(sameVersion))
                 .as("the library on node 3 does not support timers")
                 .isEqualTo(new FeatureLevels(1, 2, 0, 0));

@@ -133,8 +133,10 @@ class UpgradeIT {
         damage(2);
         cluster.replace(2, today(version));
         assertThat(cluster.log(2)).contains("is damaged");
-        cluster.replace(1, earlier(version));
-        cluster.replace(1, today(version));
+        if (!version.equals(Version.previous())) {
+            cluster.replace(1, earlier(version)); // This works only while member 3 keeps the level down.
+            cluster.replace(1, today(version));
+        }
         cluster.replace(3, today(version));
         await().atMost(TIMEOUT).until(() -> cluster.log(3).contains("feature level 13; a downgrade"));
         if (version.equals(Version.previous())) {

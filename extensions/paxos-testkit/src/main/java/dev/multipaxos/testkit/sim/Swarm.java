@@ -396,10 +396,7 @@ record Swarm(
     /** {@return the feature levels that a node supports after this many upgrades} */
     FeatureLevels levels(int libraryLevel, int version, int upgrades) {
         return new FeatureLevels(
-                libraryLevel,
-                version,
-                upgrades == 0 ? 0 : limits(upgrades).valueBytes(),
-                0);
+                libraryLevel, version, upgrades == 0 ? 0 : limits(upgrades).valueBytes(), 0);
     }
 
     /** {@return a node's limits after this many upgrades} */

@@ -216,8 +216,11 @@ class FeatureGuaranteesTest {
         assertThat(cluster.await(leader.propose(1))).as("an id from long ago").isCompletedWithValue(0L);
 
         cluster.start(2, 3);
-        long nextYear = cluster.network.currentTimeMillis() + Duration.ofDays(365).toMillis();
-        cluster.await("an id from a wrong clock is executed", () -> cluster.await(leader.propose(nextYear)).join() == 1);
+        long nextYear =
+                cluster.network.currentTimeMillis() + Duration.ofDays(365).toMillis();
+        cluster.await(
+                "an id from a wrong clock is executed",
+                () -> cluster.await(leader.propose(nextYear)).join() == 1);
     }
 
     @Test

@@ -11,7 +11,6 @@ import dev.multipaxos.Membership;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.Timing;
-import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.group.GroupRuntime;
@@ -26,8 +25,6 @@ import dev.multipaxos.spi.Transport;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.testkit.sim.AutomaticCluster.Kind;
 import dev.multipaxos.wire.FeatureLevels;
-import dev.multipaxos.wire.peer.Hello;
-import dev.multipaxos.wire.peer.HelloCodec;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationHandler;
@@ -91,7 +88,10 @@ final class ReleaseCluster {
         }
 
         private Transport transport() {
-            return proxy(Transport.class, (unused, method, arguments) -> losesFrames && method.getName().equals("send") ? true : method.invoke(endpoint, arguments));
+            return proxy(
+                    Transport.class,
+                    (unused, method, arguments) ->
+                            losesFrames && method.getName().equals("send") ? true : method.invoke(endpoint, arguments));
         }
 
         CompletableFuture<Long> propose(long command) {
