@@ -141,6 +141,9 @@ class SessionLoadTest {
             cluster.limits = cluster.limits.withPendingCalls(1_000);
             start(trial, cluster);
             cluster.applyCost(20 * MILLI);
+            // No call can pass the commands in the log, and the leader limits those only by a cost that it has seen.
+            burst(cluster, cluster.leader(), 24);
+            cluster.awaitCalls();
             int member = trial.draw("proposer", 1, 3);
 
             List<Calls.Call> renewals = new ArrayList<>();
