@@ -5,6 +5,7 @@ import static dev.multipaxos.testkit.sim.Checks.check;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Message;
+import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.peer.ControlMessage;
 import dev.multipaxos.wire.peer.Envelope;
@@ -53,6 +54,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
     private final Clients clients;
     private final Observer observer;
     private final @Nullable Rollout rollout; // null unless the workload has two releases
+    private final boolean startsWithEarlierLibrary;
 
     NodeSimulation(long seed, SimulationConfig config, Workload<?, ?> workload, FaultHook faultHook) {
         this.seed = seed;
@@ -86,6 +88,15 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
         if (rollout != null) {
             load.follow(rollout);
         }
+        // An application's workload may rely on the current rules, so only those of this package meet the earlier ones.
+        this.startsWithEarlierLibrary = seed % 2 != 0
+                && rollout == null
+                && workload.getClass().getPackageName().equals(NodeSimulation.class.getPackageName());
+    }
+
+    /** {@return the feature level of the library in a version of the application} */
+    int libraryLevel(int version) {
+        return startsWithEarlierLibrary && version == 0 ? FeatureLevels.STANDARD.level() - 1 : FeatureLevels.KNOWN;
     }
 
     @Override
