@@ -1,8 +1,8 @@
 package dev.multipaxos.session;
 
-import java.util.concurrent.atomic.AtomicInteger;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.Command;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;

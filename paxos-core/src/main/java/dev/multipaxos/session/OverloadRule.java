@@ -28,8 +28,9 @@ public final class OverloadRule<C extends OverloadRule.Call> {
         long budgetRefusals();
     }
 
-    public static final String REFUSAL = "this caller sends more commands than the cluster can serve for it before their"
-            + " deadlines; the command was not executed, try again later or send fewer commands";
+    public static final String REFUSAL =
+            "this caller sends more commands than the cluster can serve for it before their"
+                    + " deadlines; the command was not executed, try again later or send fewer commands";
 
     /** Rates are measured over at least this time. A period ends only with a response, so a pause lies within one. */
     private static final long PERIOD_NANOS = 500_000_000;

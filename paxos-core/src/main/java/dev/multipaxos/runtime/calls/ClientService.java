@@ -253,7 +253,8 @@ public final class ClientService {
             return;
         }
         Permitted permitted = client.caller.equals(Caller.ANYBODY) ? null : new Permitted(client.caller);
-        intake.add(commands, new Frame(client, submit, commands.count(), permitted, nowNanos), permitted != null, leader);
+        intake.add(
+                commands, new Frame(client, submit, commands.count(), permitted, nowNanos), permitted != null, leader);
     }
 
     private boolean enterBudget(Client client, CommandReader commands, int bytes, boolean isPriority) {
@@ -421,7 +422,8 @@ public final class ClientService {
         Frame(Client client, ClientMessage.Submit submit, int count, @Nullable Permitted permitted, long nowNanos) {
             super(
                     client.account,
-                    admission.forClient(client.caller.name(), permitted != null ? permitted : ClientService.this::problem),
+                    admission.forClient(
+                            client.caller.name(), permitted != null ? permitted : ClientService.this::problem),
                     submit.timeoutMillis(),
                     submit.sheds(),
                     submit.isPriority(),
@@ -447,7 +449,8 @@ public final class ClientService {
                 send(
                         client,
                         pieces.refused().stream()
-                                .map(one -> new Result(one.session(), one.sequence(), Status.REFUSED, Bytes.utf8(one.why())))
+                                .map(one -> new Result(
+                                        one.session(), one.sequence(), Status.REFUSED, Bytes.utf8(one.why())))
                                 .toList());
             }
             for (long session : pieces.sessions()) {

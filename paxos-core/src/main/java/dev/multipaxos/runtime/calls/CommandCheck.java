@@ -1,12 +1,12 @@
 package dev.multipaxos.runtime.calls;
 
-import java.util.function.LongSupplier;
 import dev.multipaxos.runtime.calls.Permission.Denial;
 import dev.multipaxos.runtime.loop.BatchQueue;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 

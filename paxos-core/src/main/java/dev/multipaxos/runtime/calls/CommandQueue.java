@@ -182,7 +182,8 @@ final class CommandQueue {
             shares.remove(turns.remove().key);
         } else if (first.timeoutNanos() < nowNanos - first.queuedNanos() + soonestNanos) {
             share.queue.refuseLate(nowNanos);
-        } else if (first.run().isWork() && share.floor - first.count() >= first.run().firstSequence()) {
+        } else if (first.run().isWork()
+                && share.floor - first.count() >= first.run().firstSequence()) {
             first.markAbandoned();
             refuse(share.queue.entries().remove());
         } else {

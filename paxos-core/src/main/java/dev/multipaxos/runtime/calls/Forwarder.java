@@ -1,7 +1,5 @@
 package dev.multipaxos.runtime.calls;
 
-import java.util.HashMap;
-import java.util.Map;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.RequestBudget;
@@ -13,7 +11,9 @@ import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 

@@ -1,6 +1,5 @@
 package dev.multipaxos.runtime.calls;
 
-import dev.multipaxos.session.OverloadRule;
 import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.NodeMeter;
@@ -8,6 +7,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.VersionRequirement;
 import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.session.OverloadRule;
 import dev.multipaxos.session.PriorityCalls;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import org.jspecify.annotations.Nullable;

@@ -1,8 +1,7 @@
 package dev.multipaxos.runtime.calls;
 
-import dev.multipaxos.session.SessionQueue;
-import java.util.Objects;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.session.SessionQueue;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
 import dev.multipaxos.wire.Commands;
@@ -10,6 +9,7 @@ import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.wire.WireException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** An entry of a {@link CommandQueue}: one local command, or several remote commands. Owned by the queue's thread. */
@@ -71,7 +71,8 @@ final class QueuedCommands implements SessionQueue.Entry {
         return call;
     }
 
-    @Nullable CommandFrame frame() {
+    @Nullable
+    CommandFrame frame() {
         return frame;
     }
 

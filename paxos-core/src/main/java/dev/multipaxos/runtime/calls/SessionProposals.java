@@ -1,7 +1,5 @@
 package dev.multipaxos.runtime.calls;
 
-import java.util.Deque;
-import dev.multipaxos.session.OverloadRule;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.runtime.calls.PendingProposals.Target;
 import dev.multipaxos.runtime.loop.StopReason;
@@ -9,12 +7,14 @@ import dev.multipaxos.runtime.peer.FeatureGuard;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.session.KeepAliveSchedule;
+import dev.multipaxos.session.OverloadRule;
 import dev.multipaxos.session.ResendWindow;
 import dev.multipaxos.util.Backoff;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;

@@ -1,12 +1,12 @@
 package dev.multipaxos.runtime.group;
 
-import dev.multipaxos.runtime.calls.CommandCosts;
 import dev.multipaxos.runtime.calls.Batcher;
 import dev.multipaxos.runtime.calls.ClientService;
 import dev.multipaxos.runtime.calls.CommandAdmission;
+import dev.multipaxos.runtime.calls.CommandCosts;
+import dev.multipaxos.runtime.calls.CommandIntake;
 import dev.multipaxos.runtime.calls.Forwarder;
 import dev.multipaxos.runtime.calls.LeaderCalls;
-import dev.multipaxos.runtime.calls.CommandIntake;
 import dev.multipaxos.runtime.calls.ServiceRequestHandler;
 import dev.multipaxos.runtime.clock.LogClock;
 import dev.multipaxos.runtime.clock.SessionGrace;
@@ -65,7 +65,12 @@ final class CallAssembly {
         apply.proposals.guardBy(guard);
         batcher = batcher(context, apply.applier, apply.timer.costs());
         intake = new CommandIntake(
-                admission, execution, apply.check, batcher, apply.proposals, settings.limits().pendingBytes());
+                admission,
+                execution,
+                apply.check,
+                batcher,
+                apply.proposals,
+                settings.limits().pendingBytes());
         forwarder = new Forwarder(
                 context.node(),
                 context.batchBytes(),

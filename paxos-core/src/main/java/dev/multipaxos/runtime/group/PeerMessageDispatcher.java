@@ -242,7 +242,13 @@ final class PeerMessageDispatcher implements PeerFrames {
             parts.flow().onResponsePending(from, pending, parts.driver());
         } else if (controlMessage instanceof ControlMessage.Forward forward) {
             requests++;
-            parts.forwarder().onForward(from, forward, leadership.isLeading() && replica.isLeader(), replica.leader(), clock.nowNanos());
+            parts.forwarder()
+                    .onForward(
+                            from,
+                            forward,
+                            leadership.isLeading() && replica.isLeader(),
+                            replica.leader(),
+                            clock.nowNanos());
         } else if (controlMessage instanceof ControlMessage.ForwardRefused refusal) {
             parts.proposals().forwardRefused(refusal.id(), clock.nowNanos() + pauseNanos);
         } else if (controlMessage instanceof ControlMessage.ForwardReceipt receipt) {

@@ -1,12 +1,12 @@
 package dev.multipaxos.runtime.leadership;
 
-import dev.multipaxos.wire.Command;
-import dev.multipaxos.runtime.calls.CommandCosts;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.calls.CommandCosts;
 import dev.multipaxos.runtime.execution.ResultSink;
 import dev.multipaxos.runtime.execution.SlotExecution;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import java.util.concurrent.atomic.LongAdder;

@@ -1,8 +1,8 @@
 package dev.multipaxos.runtime.loop;
 
-import org.jspecify.annotations.Nullable;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import java.util.concurrent.atomic.AtomicLongFieldUpdater;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the number and total size of the pending requests at a node. The callers are the node itself and the remote

@@ -31,7 +31,10 @@ class CommandQueueTest {
     }
 
     private void add(int timeoutMillis, List<Command> commands) {
-        queue.add(new QueuedCommands(Commands.encode(commands), commands.size(), new RecordingFrame(sender, timeoutMillis, sheds, nowNanos)));
+        queue.add(new QueuedCommands(
+                Commands.encode(commands),
+                commands.size(),
+                new RecordingFrame(sender, timeoutMillis, sheds, nowNanos)));
         queue.review(0, nowNanos);
     }
 

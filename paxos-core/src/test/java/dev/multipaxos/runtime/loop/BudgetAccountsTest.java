@@ -24,7 +24,8 @@ class BudgetAccountsTest {
 
     @Test
     void many_greedy_clients_leave_room_for_a_modest_caller_within_the_margin() {
-        List<RequestBudget.Account> greedy = Stream.generate(budget::newAccount).limit(20).toList();
+        List<RequestBudget.Account> greedy =
+                Stream.generate(budget::newAccount).limit(20).toList();
         for (int round = 0; round < 100; round++) {
             greedy.forEach(client -> client.enter(1, 10, false));
         }

@@ -1,6 +1,5 @@
 package dev.multipaxos.transport.netty.client;
 
-import dev.multipaxos.session.OverloadRule;
 import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
@@ -8,6 +7,7 @@ import dev.multipaxos.Freshness;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.service.ConnectionPin;
+import dev.multipaxos.session.OverloadRule;
 import dev.multipaxos.session.PriorityCalls;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 import dev.multipaxos.wire.Digest;

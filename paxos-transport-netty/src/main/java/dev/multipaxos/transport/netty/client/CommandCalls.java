@@ -1,11 +1,10 @@
 package dev.multipaxos.transport.netty.client;
 
-import java.util.Deque;
-import dev.multipaxos.session.OverloadRule;
 import dev.multipaxos.Limits;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.session.ClientSession;
+import dev.multipaxos.session.OverloadRule;
 import dev.multipaxos.session.PriorityCalls;
 import dev.multipaxos.session.ResendWindow;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
@@ -15,6 +14,7 @@ import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.client.ClientMessage;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
@@ -87,7 +87,8 @@ public final class CommandCalls {
         this.session = new ClientSession<>(isPriority ? PriorityCalls.WINDOW : Limits.SESSION_WINDOW);
         this.resends = new ResendWindow(session);
         this.resultsNanos = now;
-        this.overload = new OverloadRule<>(session, call -> call.fail(new PaxosException.Overloaded(OverloadRule.REFUSAL)), now);
+        this.overload = new OverloadRule<>(
+                session, call -> call.fail(new PaxosException.Overloaded(OverloadRule.REFUSAL)), now);
         this.waiting = overload.unnumbered();
         this.window = window;
         this.link = link;

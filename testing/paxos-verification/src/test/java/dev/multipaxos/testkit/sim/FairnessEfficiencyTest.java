@@ -1,8 +1,8 @@
 package dev.multipaxos.testkit.sim;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static dev.multipaxos.testkit.sim.ResourceCluster.MILLI;
 import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.List;
@@ -36,7 +36,8 @@ class FairnessEfficiencyTest {
 
     private static void checkNoFailure(EfficiencyTrial trial, String who, Calls calls) {
         trial.atLeast("successes of " + who, calls.successes().count(), 1);
-        trial.atMost("failures of " + who, calls.where(call -> call.failure != null).count(), 0);
+        trial.atMost(
+                "failures of " + who, calls.where(call -> call.failure != null).count(), 0);
     }
 
     @Test
@@ -72,12 +73,16 @@ class FairnessEfficiencyTest {
             int wild = trial.draw("wild", 1, 3);
             List<Integer> others = cluster.others(wild);
             OpenLoopClient steady = client(cluster, others.get(0), capacity / 4, 4_000);
-            ClosedLoopClient importer = new ClosedLoopClient(cluster, others.get(1), COMMAND_BYTES, (int) (2 * capacity));
+            ClosedLoopClient importer =
+                    new ClosedLoopClient(cluster, others.get(1), COMMAND_BYTES, (int) (2 * capacity));
             for (int phase = 0; phase < 6; phase++) {
                 cluster.roundTrip(cluster.random.nextInt(250) * MILLI + 200);
                 steady.rate(cluster.random.nextDouble(0.02, 0.25) * capacity);
                 OpenLoopClient other = client(
-                        cluster, wild, cluster.random.nextDouble(0.1, 8) * capacity, cluster.random.nextInt(100, 6_000));
+                        cluster,
+                        wild,
+                        cluster.random.nextDouble(0.1, 8) * capacity,
+                        cluster.random.nextInt(100, 6_000));
                 cluster.pass(cluster.random.nextLong(2 * SECOND, 8 * SECOND));
                 other.rate(0);
             }
@@ -111,7 +116,8 @@ class FairnessEfficiencyTest {
             cluster.applyCost(500);
             cluster.costFactor = commandBytes -> commandBytes == COMMAND_BYTES ? 1 : 100;
             int member = trial.draw("cheap", 1, 3);
-            ClosedLoopClient expensive = new ClosedLoopClient(cluster, cluster.others(member).get(0), 50, 20);
+            ClosedLoopClient expensive =
+                    new ClosedLoopClient(cluster, cluster.others(member).get(0), 50, 20);
             OpenLoopClient cheap = client(cluster, member, 300, 4_000);
             cluster.pass(12 * SECOND);
 
@@ -128,7 +134,8 @@ class FairnessEfficiencyTest {
             cluster.limitLinks(1_000_000, 50 * MILLI);
             cluster.start();
             new OpenLoopClient(cluster, cluster::leader, 50_000, 40);
-            OpenLoopClient small = client(cluster, cluster.others(cluster.leader()).get(0), 200, 4_000);
+            OpenLoopClient small =
+                    client(cluster, cluster.others(cluster.leader()).get(0), 200, 4_000);
             cluster.pass(14 * SECOND);
 
             checkNoFailure(trial, "the small commands", small.calls());
@@ -185,7 +192,8 @@ class FairnessEfficiencyTest {
             client.rate(0);
             cluster.awaitCalls();
 
-            trial.atLeast("refusals", client.calls().where(Calls.Call::isOverloaded).count(), 1);
+            trial.atLeast(
+                    "refusals", client.calls().where(Calls.Call::isOverloaded).count(), 1);
             checkNoFailure(trial, "the later commands", client.calls().sentIn(ended + SECOND / 2, cluster.now()));
         });
     }

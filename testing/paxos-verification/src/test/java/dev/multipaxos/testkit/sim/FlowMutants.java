@@ -164,7 +164,7 @@ final class FlowMutants {
                                 "BURST_IS_OVERLOAD",
                                 "a caller refuses a burst whose commands would meet their deadlines",
                                 "oldestWaitNanos >= timeoutNanos / 2 && count > (double) served * timeoutNanos",
-"count > (double) served * PERIOD_NANOS")
+                                "count > (double) served * PERIOD_NANOS")
                         .foundBy(OVERLOAD + "a_short_surge_that_fits_its_deadlines_completes"));
     }
 

@@ -24,7 +24,7 @@ final class LeakMutants {
                         "BATCHED_BYTES_NOT_GIVEN_BACK",
                         "proposing a command from a client or another node leaks one byte of the request budget",
                         "chunk.bytes());\n        }\n    }",
-"chunk.bytes() - 1);\n        }\n    }"),
+                        "chunk.bytes() - 1);\n        }\n    }"),
                 runtime(
                         "calls/ClientQueries",
                         "QUERY_KEEPS_A_BYTE",

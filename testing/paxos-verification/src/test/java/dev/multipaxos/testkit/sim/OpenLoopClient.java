@@ -1,10 +1,10 @@
 package dev.multipaxos.testkit.sim;
 
-import org.jspecify.annotations.Nullable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** Proposes commands at a given rate, to all groups in turn. It keeps sending when responses are late. */
 final class OpenLoopClient {
@@ -43,7 +43,11 @@ final class OpenLoopClient {
         dueAt += (0.5 + cluster.random.nextDouble()) * 1e6 / perSecond;
         cluster.after((long) dueAt - cluster.now(), () -> {
             if (perSecond > 0) {
-                calls.add(cluster.propose(member.getAsInt(), calls.size() % cluster.groups(), commandBytes, deadline == null ? cluster.deadline : deadline));
+                calls.add(cluster.propose(
+                        member.getAsInt(),
+                        calls.size() % cluster.groups(),
+                        commandBytes,
+                        deadline == null ? cluster.deadline : deadline));
                 plan();
             }
         });

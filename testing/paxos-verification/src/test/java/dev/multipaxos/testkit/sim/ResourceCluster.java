@@ -1,6 +1,5 @@
 package dev.multipaxos.testkit.sim;
 
-import java.util.function.IntUnaryOperator;
 import static dev.multipaxos.testkit.sim.Checks.check;
 import static java.util.Objects.requireNonNull;
 
@@ -23,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.IntUnaryOperator;
 import java.util.function.LongToIntFunction;
 import java.util.stream.IntStream;
 

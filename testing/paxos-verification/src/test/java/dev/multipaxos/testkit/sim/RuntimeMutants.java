@@ -198,7 +198,7 @@ final class RuntimeMutants {
                         "a leader proposes a follower's forwarded commands, but tells the follower that they were"
                                 + " rejected",
                         "leave(chunk, nowNanos);",
-"leave(chunk, nowNanos); if (chunk.frame() != null) chunk.frame().onDropped(chunk.count());"),
+                        "leave(chunk, nowNanos); if (chunk.frame() != null) chunk.frame().onDropped(chunk.count());"),
                 runtime(
                         "calls/ProposeCall",
                         "OWN_CALL_NEVER_LEFT",
