@@ -141,7 +141,7 @@ class LatencyEfficiencyTest {
         int member =
                 isAtLeader ? cluster.leader() : cluster.others(cluster.leader()).get(0);
         for (int burst = 0; burst < 2; burst++) {
-            cluster.pass(burst * 30 * SECOND);
+            cluster.pass(burst * 30L * SECOND);
             cluster.propose(member, 0, commandBytes); // An idle group of a host must open a new session.
             cluster.awaitCalls();
             long begun = cluster.now();
