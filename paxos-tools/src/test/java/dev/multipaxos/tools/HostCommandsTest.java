@@ -141,6 +141,7 @@ class HostCommandsTest {
         create(NAME);
         create("7");
         hosts.get(0).create(COUNTER, "unused").join();
+        awaitOnAllHosts("unused");
         awaitOnAllHosts(NAME);
         awaitOnAllHosts("7");
 
@@ -167,10 +168,11 @@ class HostCommandsTest {
 
         assertThat(succeed("snapshot", "2", "--group", NAME))
                 .startsWith("host 2 has a snapshot of group " + QUOTED + " up to slot");
-        assertFails(1, "no command has been executed yet", "snapshot", "2", "--group", "unused");
+        assertThat(succeed("snapshot", "2", "--group", "unused"))
+                .startsWith("host 2 has a snapshot of group \"unused\" up to slot");
         assertThat(succeed("snapshot").lines())
                 .hasSize(3)
-                .allMatch(line -> line.endsWith("has snapshots of the catalog and of 2 groups"));
+                .allMatch(line -> line.endsWith("has snapshots of the catalog and of 3 groups"));
 
         assertFails(1, "there is no group named \"bo\\u000ab\"", "status", "--group", "bo\nb");
         assertFails(2, "is not a group", "status", "--group", "x".repeat(256));
