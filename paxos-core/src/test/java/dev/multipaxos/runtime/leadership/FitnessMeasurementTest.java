@@ -1,5 +1,10 @@
 package dev.multipaxos.runtime.leadership;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import dev.multipaxos.wire.CommandReader;
+import dev.multipaxos.wire.Commands;
+import dev.multipaxos.wire.Command;
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Timing;
@@ -43,13 +48,15 @@ class FitnessMeasurementTest {
     private final Clock clock = new Clock();
 
     /** {@return a timer for slots of 100 commands} */
-    @SuppressWarnings("NullAway") // The timer only passes the command on.
     private ApplyTimer timer(long commandNanos) {
+        Bytes encoded = Commands.encode(List.of(new Command(Command.Kind.APPLY, 1, 1, 1, Bytes.EMPTY)));
+        CommandReader command = assertDoesNotThrow(() -> new CommandReader(encoded));
+        command.next();
         return new ApplyTimer(
                 (slot, value, sink) -> {
                     for (int i = 0; i < 100; i++) {
                         clock.nanos += commandNanos;
-                        sink.ended(null, Status.OK, Bytes.EMPTY);
+                        sink.ended(command, Status.OK, Bytes.EMPTY);
                     }
                 },
                 clock);
