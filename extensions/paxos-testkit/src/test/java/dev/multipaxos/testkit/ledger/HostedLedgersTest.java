@@ -43,7 +43,7 @@ class HostedLedgersTest {
         cluster.run(new Ledgers(LEDGER));
     }
 
-    @ClusterTest(seeds = 1, events = 1_000)
+    @ClusterTest(seed = 2, events = 1_000)
     void two_types_run_on_the_same_hosts(ClusterSimulation cluster) {
         Result result = cluster.groups(4, 4)
                 .nodes(3, 3)
