@@ -101,6 +101,7 @@ final class Fetch {
             requestCount = 0;
             countdown = timeoutTicks + responseTicks.getAsInt();
         }
+        countdown = Math.min(countdown, timeoutTicks + responseTicks.getAsInt()); // The response time may have fallen.
         if (--countdown <= 0) {
             countdown = timeoutTicks;
             return true;

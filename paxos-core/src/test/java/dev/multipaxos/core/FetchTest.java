@@ -31,4 +31,17 @@ class FetchTest {
         assertThat(fetch.isUnavailable()).isFalse();
         assertThat(ticksUntilRequest()).isEqualTo(3);
     }
+
+    @Test
+    void a_running_wait_shrinks_with_the_response_time() {
+        int[] responseTicks = {100};
+        Fetch slow = new Fetch(3, 40, () -> responseTicks[0]);
+        assertThat(slow.isDue(1)).isFalse();
+
+        responseTicks[0] = 0;
+
+        assertThat(slow.isDue(1)).isFalse();
+        assertThat(slow.isDue(1)).isFalse();
+        assertThat(slow.isDue(1)).isTrue();
+    }
 }

@@ -207,7 +207,6 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
             parts.serviceRequests().onConnected(peer.node());
             parts.divergenceDetector().onConnected(peer.node());
             leadership.onConnected(peer.node());
-            parts.featureLevelUpgrade().scheduleCheck();
             parts.listener().peerConnected(peer.node());
         } else {
             parts.network().onDisconnected(peer.node());

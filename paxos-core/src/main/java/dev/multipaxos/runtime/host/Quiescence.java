@@ -74,6 +74,7 @@ final class Quiescence {
             return;
         }
         metEpoch = epoch;
+        node.featureLevelUpgrade().scheduleCheck(); // A busy group skips the periodic check.
         for (Placement other : entry.placements()) {
             learnRole(other);
             if (other.host() != self && peers.get(other.host()).lastStatus().bootCount() != 0) {
