@@ -20,6 +20,11 @@ public final class SessionQueue<E extends SessionQueue.Entry> {
 
         /** {@return the time from {@link #queuedNanos} to the deadline; {@link Long#MAX_VALUE} if it is unknown} */
         long timeoutNanos();
+
+        /** {@return whether the deadline passes before a result that needs the given time} */
+        default boolean isLate(long soonestNanos, long nowNanos) {
+            return timeoutNanos() < nowNanos - queuedNanos() + soonestNanos;
+        }
     }
 
     /** The commands of an overloaded session wait for this long, or for an eighth of their timeout if that is less. */
@@ -53,11 +58,25 @@ public final class SessionQueue<E extends SessionQueue.Entry> {
         }
     }
 
+    /** Refuses the late entries wherever they wait, so that their callers learn that they were not executed. */
+    public void refuseLate(long soonestNanos, long nowNanos) {
+        if (!entries.isEmpty() && entries.getFirst().isLate(soonestNanos, nowNanos)) {
+            refuseFirst(nowNanos);
+        }
+        entries.removeIf(entry -> {
+            boolean isLate = entry.isLate(soonestNanos, nowNanos);
+            if (isLate) {
+                refuser.accept(entry);
+            }
+            return isLate;
+        });
+    }
+
     /**
      * Refuses the first entry, whose result would come too late, and those that have waited seven eighths as long.
      * Otherwise the queue would go on serving each command just when its caller gives up.
      */
-    public void refuseLate(long nowNanos) {
+    public void refuseFirst(long nowNanos) {
         E late = entries.getFirst();
         refuseQueuedUntil(late.queuedNanos() + Math.max(0, nowNanos - late.queuedNanos()) / 8, late);
     }

@@ -164,6 +164,11 @@ public final class Commands {
         return (long) LONG.get(commands.array(), commands.offset() + index + ACKNOWLEDGED_BELOW_AT);
     }
 
+    /** {@return the session of a validated batch's first command; 0 unless it is of the kind {@link Kind#APPLY}} */
+    public static long firstApplySession(Bytes commands) {
+        return commands.get(KIND_AT) == APPLY ? sessionAt(commands, 0) : 0;
+    }
+
     /** {@return the size of the first commands of a validated batch} */
     public static int bytesOfFirst(Bytes commands, int count) {
         int bytes = 0;

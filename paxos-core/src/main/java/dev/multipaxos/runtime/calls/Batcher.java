@@ -66,6 +66,7 @@ public final class Batcher {
     private final @Nullable SessionGrace grace;
     private final @Nullable Downstream downstream; // if null, the work in the log is not limited
     private final LogPacer pacer = new LogPacer();
+    private final CommandCosts costs;
     private final CommandQueue waiting;
     private Consumer<ProposeCall<?>> localRefuser = ProposeCall::markForResend;
     private SharedWindow.@Nullable User shared;
@@ -97,10 +98,8 @@ public final class Batcher {
             @Nullable Downstream downstream) {
         this.grace = grace;
         this.downstream = downstream;
-        this.waiting = new CommandQueue(
-                downstream == null ? new CommandCosts() : downstream.costs(),
-                chunk -> refuse(chunk, bottleneck),
-                CommandFrame::onDelayed);
+        this.costs = downstream == null ? new CommandCosts() : downstream.costs();
+        this.waiting = new CommandQueue(costs, chunk -> refuse(chunk, bottleneck), CommandFrame::onDelayed);
         this.batchBytes = batchBytes;
         this.grownBytesMax = batchBytes;
         this.requestBudget = requestBudget;
@@ -318,9 +317,12 @@ public final class Batcher {
         int countMax = slotCommandsMax();
         int count = 0;
         int size = 0;
-        while (count < countMax) {
+        long workMax = pacer.slotWorkNanosMax();
+        long workNanos = 0;
+        while (count < countMax && workNanos < workMax) {
             int bytesMax = size == 0 ? Integer.MAX_VALUE : sizeMax - size;
-            QueuedCommands chunk = waiting.poll(countMax - count, bytesMax, soonestNanos, nowNanos);
+            QueuedCommands chunk =
+                    waiting.poll(countMax - count, bytesMax, workMax - workNanos, soonestNanos, nowNanos);
             if (chunk == null) {
                 break;
             } else if (chunk.isDone()) {
@@ -329,11 +331,12 @@ public final class Batcher {
             }
             leave(chunk, nowNanos); // at once, because a second copy of the command may be refused next
             count += chunk.isSkip() ? 0 : chunk.count(); // A skip is no work for the state machine.
+            workNanos += chunk.count() * costs.nanosOf(chunk.session());
             size += chunk.bytes();
             closing.add(chunk);
         }
         if (size > 0 && downstream != null) {
-            pacer.onProposed(slot, count, size, nowNanos);
+            pacer.onProposed(slot, count, workNanos, size, nowNanos);
         }
         return closing.size() == 1 && closing.get(0).command() == null
                 ? closing.get(0).commands()

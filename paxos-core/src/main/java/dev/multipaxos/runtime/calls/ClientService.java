@@ -436,7 +436,7 @@ public final class ClientService {
 
         @Override
         boolean onChecked(BatchSplitter pieces, boolean leading, int leader) {
-            client.mayPropose = permitted == null || permitted.refusal == null;
+            client.mayPropose = permitted == null || (permitted.checked && permitted.refusal == null);
             if (!leading || !diskFull.isEmpty() || clients.get(client.id) != client) {
                 undropped -= pieces.checked();
                 if (undropped == 0) {

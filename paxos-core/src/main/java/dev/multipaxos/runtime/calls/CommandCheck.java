@@ -145,14 +145,14 @@ public final class CommandCheck implements Job {
         long nowNanos = clock.getAsLong();
         waiting.review(0, nowNanos);
         for (long startNanos = nowNanos; !stopping && nowNanos - startNanos < CommandQueue.TURN_NANOS; ) {
-            int countMax = (int) Math.min(PART_COMMANDS_MAX, 1 + CommandQueue.TURN_NANOS / costs.latestNanos());
-            QueuedCommands part = waiting.poll(countMax, Integer.MAX_VALUE, 0, nowNanos);
+            QueuedCommands part =
+                    waiting.poll(PART_COMMANDS_MAX, Integer.MAX_VALUE, CommandQueue.TURN_NANOS, 0, nowNanos);
             if (part == null) {
                 break;
             }
             report(part.checker().perform(part));
             long tookNanos = clock.getAsLong() - nowNanos;
-            costs.add(part.session(), tookNanos / part.count());
+            costs.add(part.session(), tookNanos / part.count(), nowNanos);
             nowNanos += tookNanos;
         }
         hasWaiting = !waiting.isEmpty();

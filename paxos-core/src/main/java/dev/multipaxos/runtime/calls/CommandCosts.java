@@ -1,47 +1,52 @@
 package dev.multipaxos.runtime.calls;
 
-import dev.multipaxos.Limits;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The time that one stage needs for a command of each session, so that a {@link CommandQueue} can give the sessions
- * turns of equal length. Sessions are told apart only during a backlog. The stage's thread adds the measurements, and
- * the queue's thread reads them.
+ * The time that one stage needs for a command of each session. It gives the sessions turns of equal length in a {@link
+ * CommandQueue}, and keeps one session's cheap commands from hiding another's expensive ones from the {@link LogPacer}.
+ * The stage's thread adds the measurements, and any thread may read them.
  */
 public final class CommandCosts {
-    private static final long NANOS_MIN = 1_000;
+    private static final long NANOS_MIN = 100;
 
     /** A measurement counts as at most this multiple of the average, so that no session pays for a pause of the JVM. */
     private static final int RISE_MAX = 8;
 
-    private volatile @Nullable Map<Long, Long> averages;
+    /** When the number of sessions has doubled, those without a command for this long are forgotten. */
+    private static final long UNUSED_NANOS = 60_000_000_000L;
+
+    private static final class Average {
+        volatile long nanos;
+        long usedNanos;
+    }
+
+    private final Map<Long, Average> averages = new ConcurrentHashMap<>(2);
+    private int keptSessions = 2;
     private volatile long latestNanos = NANOS_MIN;
 
-    public void add(long session, long commandNanos) {
+    public void add(long session, long commandNanos, long nowNanos) {
         long nanos = Math.max(NANOS_MIN, commandNanos);
-        latestNanos = nanos;
-        Map<Long, Long> known = averages;
-        if (known != null) {
-            if (known.size() > 2 * Limits.SESSIONS_MAX) {
-                known.clear(); // Most of these sessions have ended.
+        Average average = averages.get(session);
+        if (average == null) {
+            if (averages.size() > 2 * keptSessions) {
+                averages.values().removeIf(other -> nowNanos - other.usedNanos > UNUSED_NANOS);
+                keptSessions = averages.size() + 2;
             }
-            known.merge(session, nanos, (average, next) -> (3 * average + Math.min(next, RISE_MAX * average)) / 4);
+            average = new Average();
+            average.nanos = nanos;
+            averages.put(session, average);
         }
+        long updated = (3 * average.nanos + Math.min(nanos, RISE_MAX * average.nanos)) / 4;
+        average.nanos = updated;
+        average.usedNanos = nowNanos;
+        latestNanos = updated;
     }
 
-    long latestNanos() {
-        return latestNanos;
-    }
-
-    /** {@return the cost of a session's command; that of the latest command if the session was not measured} */
+    /** {@return the cost of a session's command; that of the latest session if this one was not measured} */
     long nanosOf(long session) {
-        Map<Long, Long> known = averages;
-        return known == null ? latestNanos : known.getOrDefault(session, latestNanos);
-    }
-
-    void trackSessions(boolean isTracking) {
-        averages = isTracking ? new ConcurrentHashMap<>() : null;
+        Average average = averages.get(session);
+        return session == 0 ? NANOS_MIN : average == null ? latestNanos : average.nanos;
     }
 }

@@ -63,7 +63,7 @@ public final class CommandIntake {
     /** Adds the commands of a frame, which were already counted against their sender's account. */
     void add(CommandReader commands, CommandFrame frame, boolean needsAuthorizer, int leader) {
         int bytes = commands.commands().length();
-        if (needsAuthorizer || admission.isEnabled() || !execution.hasFastDecode()) {
+        if (bytes > 0 && (needsAuthorizer || admission.isEnabled() || !execution.hasFastDecode())) {
             check.add(new QueuedCommands(commands.commands(), commands.count(), frame), current);
         } else {
             enter(frame, bytes, BatchSplitter.of(commands, batcher.batchBytes(), frame.validator), true, leader);

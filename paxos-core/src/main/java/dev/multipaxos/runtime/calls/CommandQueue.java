@@ -68,6 +68,7 @@ final class CommandQueue {
     private final PriorityQueue<Share> turns = new PriorityQueue<>(1);
     private boolean hasBacklog;
     private long servedNanos; // the service that a session has had if it was always waiting
+    private long searchedNanos; // when the backlog was last searched for late commands
     private double byteNanos;
     private long bytes;
     private int count;
@@ -108,7 +109,7 @@ final class CommandQueue {
         byteNanos = linkByteNanos;
         if (!plain.isEmpty() && nowNanos - plain.getFirst().queuedNanos() >= BACKLOG_NANOS) {
             hasBacklog = true;
-            costs.trackSessions(true);
+            searchedNanos = nowNanos - BACKLOG_NANOS;
             while (!plain.isEmpty()) {
                 addToBacklog(plain.remove());
             }
@@ -151,23 +152,28 @@ final class CommandQueue {
 
     /** Returns the time that one command of a run needs from the stage's thread or from the links. */
     private long costNanos(QueuedCommands entry) {
-        return Math.max(costs.nanosOf(entry.run().session()), (long) (byteNanos * entry.bytes() / entry.count()));
+        return Math.max(costs.nanosOf(entry.session()), (long) (byteNanos * entry.bytes() / entry.count()));
     }
 
     /**
      * Removes and returns the next commands, or returns null if there are none or they exceed {@code bytesMax}.
      *
+     * @param workNanos the time that the commands may cost, unless there is only one
      * @param soonestNanos the time that a command needs at least from now on. During a backlog, a command with less
      *     time left is refused
      */
     @Nullable
-    QueuedCommands poll(int countMax, int bytesMax, long soonestNanos, long nowNanos) {
+    QueuedCommands poll(int countMax, int bytesMax, long workNanos, long soonestNanos, long nowNanos) {
+        if (hasBacklog && nowNanos - searchedNanos >= BACKLOG_NANOS) {
+            searchedNanos = nowNanos;
+            turns.forEach(share -> share.queue.refuseLate(soonestNanos, nowNanos));
+        }
         QueuedCommands taken = null;
         while (urgent.isEmpty() && !turns.isEmpty() && dropsFirst(turns.element(), soonestNanos, nowNanos)) {
             endBacklogIfEmpty();
         }
         if (!urgent.isEmpty() || !plain.isEmpty()) {
-            taken = take(urgent.isEmpty() ? plain : urgent, countMax, bytesMax);
+            taken = take(urgent.isEmpty() ? plain : urgent, countMax, bytesMax, workNanos);
         } else if (!turns.isEmpty()) {
             taken = takeTurn(turns.element(), countMax, bytesMax);
         }
@@ -180,8 +186,8 @@ final class CommandQueue {
         QueuedCommands first = share.queue.entries().peek();
         if (first == null) {
             shares.remove(turns.remove().key);
-        } else if (first.timeoutNanos() < nowNanos - first.queuedNanos() + soonestNanos) {
-            share.queue.refuseLate(nowNanos);
+        } else if (first.isLate(soonestNanos, nowNanos)) {
+            share.queue.refuseFirst(nowNanos);
         } else if (first.run().isWork()
                 && share.floor - first.count() >= first.run().firstSequence()) {
             first.markAbandoned();
@@ -195,7 +201,8 @@ final class CommandQueue {
     private @Nullable QueuedCommands takeTurn(Share share, int countMax, int bytesMax) {
         Deque<QueuedCommands> entries = share.queue.entries();
         long costNanos = costNanos(entries.getFirst());
-        QueuedCommands taken = take(entries, (int) Math.min(countMax, 1 + TURN_NANOS / costNanos), bytesMax);
+        QueuedCommands taken =
+                take(entries, (int) Math.min(countMax, 1 + TURN_NANOS / costNanos), bytesMax, 2 * TURN_NANOS);
         if (taken != null) {
             servedNanos = turns.remove().dueNanos;
             if (entries.isEmpty()) {
@@ -208,9 +215,12 @@ final class CommandQueue {
         return taken;
     }
 
-    private @Nullable QueuedCommands take(Deque<QueuedCommands> from, int countMax, int bytesMax) {
-        if (from.getFirst().count() > countMax) {
-            from.addFirst(from.getFirst().takeFirst(countMax));
+    private @Nullable QueuedCommands take(Deque<QueuedCommands> from, int countMax, int bytesMax, long workNanos) {
+        QueuedCommands first = from.getFirst();
+        long fitting =
+                first.count() == 1 ? 1 : Math.min(countMax, Math.max(1, workNanos / costs.nanosOf(first.session())));
+        if (first.count() > fitting) {
+            from.addFirst(first.takeFirst((int) fitting));
         }
         return from.getFirst().bytes() > bytesMax ? null : uncount(from.remove());
     }
@@ -228,7 +238,6 @@ final class CommandQueue {
     private void endBacklogIfEmpty() {
         if (hasBacklog && count == 0) {
             hasBacklog = false;
-            costs.trackSessions(false);
             shares.clear();
             turns.clear();
         }

@@ -9,7 +9,8 @@ import java.util.ArrayDeque;
  * machine busy. That amount is given as a time, the target, and is enforced in three ways:
  *
  * <ol>
- *   <li>The number of commands is limited to what the state machine applies in the target time.
+ *   <li>The number of commands is limited to what the state machine applies in the target time, both at the cost
+ *       of the latest commands and at the costs of their own sessions ({@link CommandCosts}).
  *   <li>The bytes are limited to what is chosen in the target time ({@link ByteWindow}).
  *   <li>Nothing is proposed while the oldest slot is overdue, because the measurements are then out of date.
  * </ol>
@@ -50,11 +51,12 @@ final class LogPacer {
      *
      * @param bytesAhead the size of the slots that were pending when this slot was proposed
      */
-    private record Slot(long number, long proposedNanos, int commands, int bytes, long bytesAhead) {}
+    private record Slot(long number, long proposedNanos, int commands, long workNanos, int bytes, long bytesAhead) {}
 
     private final ByteWindow window = new ByteWindow(INITIAL_BYTES);
     private final ArrayDeque<Slot> pending = new ArrayDeque<>(0);
     private int commands;
+    private long pendingWorkNanos;
     private long bytes;
     private long lastProposedNanos;
     private ApplyProgress seen = ApplyProgress.NONE;
@@ -65,9 +67,10 @@ final class LogPacer {
     private long recentNanos; // follows the commit times: down at once, and up slowly
     private boolean wasApplySlower;
 
-    void onProposed(long slot, int slotCommands, int slotBytes, long nowNanos) {
-        pending.add(new Slot(slot, nowNanos, slotCommands, slotBytes, bytes));
+    void onProposed(long slot, int slotCommands, long workNanos, int slotBytes, long nowNanos) {
+        pending.add(new Slot(slot, nowNanos, slotCommands, workNanos, slotBytes, bytes));
         commands += slotCommands;
+        pendingWorkNanos += workNanos;
         bytes += slotBytes;
         lastProposedNanos = nowNanos;
     }
@@ -84,6 +87,7 @@ final class LogPacer {
         while (!pending.isEmpty() && pending.getFirst().number() <= progress.slot()) {
             last = pending.remove();
             commands -= last.commands();
+            pendingWorkNanos -= last.workNanos();
             bytes -= last.bytes();
             wasAlone |= last.bytesAhead() == 0;
         }
@@ -123,6 +127,8 @@ final class LogPacer {
     boolean hasRoom(long nowNanos) {
         boolean fits = bytes < window.bytesMax()
                 && commands + slotCommandsMax() <= commandsMax
+                && (commands < COMMANDS_MIN
+                        || pendingWorkNanos < window.latency().targetNanos())
                 && (commands < OVERDUE_COMMANDS_MIN || !isOverdue(nowNanos));
         return window.admits(pending.isEmpty(), fits, nowNanos);
     }
@@ -134,6 +140,10 @@ final class LogPacer {
 
     long bytesMax() {
         return window.bytesMax();
+    }
+
+    long slotWorkNanosMax() {
+        return window.latency().targetNanos() / 2;
     }
 
     int slotCommandsMax() {
@@ -166,6 +176,7 @@ final class LogPacer {
     void clear() {
         pending.clear();
         commands = 0;
+        pendingWorkNanos = 0;
         bytes = 0;
         window.reset();
         recentNanos = 0;

@@ -130,9 +130,12 @@ final class QueuedCommands implements SessionQueue.Entry {
         return Objects.requireNonNull(run, "every entry of a backlog is a run");
     }
 
-    /** {@return the session of a run; 0 for any other entry} */
+    /** {@return the session whose {@link CommandCosts} apply; 0 if the state machine does not see the commands} */
     long session() {
-        return run == null ? 0 : run.session();
+        if (command != null) {
+            return command.kind() == Command.Kind.APPLY ? command.session() : 0;
+        }
+        return Commands.firstApplySession(commands);
     }
 
     /** Records that the calls have ended before their deadline, usually with the results of other copies. */

@@ -41,7 +41,8 @@ public final class ApplyTimer implements SlotExecution, ResultSink {
     private int slotCommands;
     private long deliveryNanos;
     private long startNanos;
-    private long commandStartNanos; // valid while exactSlots is positive
+    private long commandStartNanos;
+    private long untimedSessionId; // of the slot's last command, if that was not timed; otherwise 0
 
     // The part of the current slot that the totals already contain.
     private int countedCommands;
@@ -91,6 +92,7 @@ public final class ApplyTimer implements SlotExecution, ResultSink {
         long nanos = endNanos - startNanos - deliveryNanos;
         exactSlots = endNanos - startNanos >= commands * CHEAP_NANOS ? EXACT_SLOTS : Math.max(0, exactSlots - 1);
         advance(commands, nanos);
+        addCost(nanos / commands, endNanos); // A session whose commands have become cheap must not keep its cost.
         if (nanos > slowestSlotNanos(endNanos)) {
             slowestEndNanos = endNanos;
             slowestNanos = nanos;
@@ -113,6 +115,7 @@ public final class ApplyTimer implements SlotExecution, ResultSink {
     @Override
     public void ended(CommandReader command, Status status, Bytes result) {
         slotCommands++;
+        untimedSessionId = command.kind() == Command.Kind.APPLY ? command.session() : 0;
         if (exactSlots == 0 && !isSlotLong) {
             sink.ended(command, status, result);
         } else {
@@ -124,10 +127,15 @@ public final class ApplyTimer implements SlotExecution, ResultSink {
             sink.ended(command, status, result);
             long deliveredNanos = time.nanoTime();
             deliveryNanos += deliveredNanos - endNanos;
-            if (exactSlots > 0 && command.kind() == Command.Kind.APPLY) {
-                costs.add(command.session(), deliveredNanos - commandStartNanos);
-            }
+            addCost(deliveredNanos - commandStartNanos, deliveredNanos);
             commandStartNanos = deliveredNanos;
+        }
+    }
+
+    private void addCost(long commandNanos, long nowNanos) {
+        if (untimedSessionId != 0) {
+            costs.add(untimedSessionId, commandNanos, nowNanos);
+            untimedSessionId = 0;
         }
     }
 

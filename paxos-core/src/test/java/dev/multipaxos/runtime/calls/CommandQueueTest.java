@@ -51,7 +51,8 @@ class CommandQueueTest {
 
     private List<String> takeAll(int countMax) {
         List<String> taken = new ArrayList<>();
-        for (QueuedCommands next; (next = queue.poll(countMax, 1 << 20, 100 * MILLI, nowNanos)) != null; ) {
+        for (QueuedCommands next;
+                (next = queue.poll(countMax, 1 << 20, Long.MAX_VALUE, 100 * MILLI, nowNanos)) != null; ) {
             taken.add(text(next));
         }
         assertThat(queue.bytes()).isZero();
@@ -102,8 +103,8 @@ class CommandQueueTest {
     void sessions_get_turns_of_equal_time() {
         add(UNKNOWN, work(5, 1, 1, 2, 3));
         pass(50);
-        costs.add(5, 7 * MILLI);
-        costs.add(6, 3 * MILLI);
+        costs.add(5, 7 * MILLI, nowNanos);
+        costs.add(6, 3 * MILLI, nowNanos);
         add(UNKNOWN, work(6, 1, 1, 2, 3, 4, 5));
 
         assertThat(takeAll(10)).containsExactly("5:1+1", "6:1+1", "6:2+1", "5:2+1", "6:3+1", "6:4+1", "5:3+1", "6:5+1");
@@ -122,6 +123,17 @@ class CommandQueueTest {
 
         assertThat(takeAll(10)).containsExactlyInAnyOrder("5:2+1", "5:4+1", "6:1+1");
         assertThat(refused).containsExactly("5:1+1", "5:3+1");
+    }
+
+    @Test
+    void a_command_is_refused_before_its_deadline_although_others_are_ahead_of_it() {
+        add(10_000, work(5, 1, 1, 2));
+        add(1_000, work(5, 1, 3));
+        pass(950);
+
+        queue.poll(1, 1 << 20, Long.MAX_VALUE, 100 * MILLI, nowNanos);
+
+        assertThat(refused).containsExactly("5:3+1");
     }
 
     @Test

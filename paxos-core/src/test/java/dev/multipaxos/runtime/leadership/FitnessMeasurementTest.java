@@ -1,11 +1,7 @@
 package dev.multipaxos.runtime.leadership;
 
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
-import dev.multipaxos.wire.CommandReader;
-import dev.multipaxos.wire.Commands;
-import dev.multipaxos.wire.Command;
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
@@ -20,9 +16,13 @@ import dev.multipaxos.core.Quorums;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.execution.ResultSink;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.wire.Command;
+import dev.multipaxos.wire.CommandReader;
+import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.peer.ControlMessage.Fitness.Echo;
 import java.lang.reflect.Proxy;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Tests the measurements on which the comparison of members relies. */

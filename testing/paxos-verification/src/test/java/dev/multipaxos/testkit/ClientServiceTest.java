@@ -412,6 +412,25 @@ class ClientServiceTest {
     }
 
     @Test
+    void a_frame_without_commands_does_not_stop_the_check_of_commands() throws Exception {
+        LocalTransport transport = (LocalTransport) new LocalNetwork(1).transport(1);
+        Codec<Long> custom =
+                Codec.of(number -> NUMBER.encode(number).toArray(), bytes -> NUMBER.decode(Bytes.wrap(bytes)));
+        try (PaxosNode<Long, Bytes> node = PaxosNode.builder(new Filler(), custom, Codec.bytes())
+                .member(1, Membership.of("1=local:1"))
+                .storage(new MemoryStorage())
+                .transport(transport)
+                .start()) {
+            node.propose(10L).join();
+            Client client = new Client(transport);
+
+            client.submit();
+
+            assertThat(client.open()).isPositive();
+        }
+    }
+
+    @Test
     void a_result_larger_than_a_frame_fails_the_request_and_does_not_stop_the_member() throws Exception {
         LocalTransport transport = (LocalTransport) new LocalNetwork(1).transport(1);
         try (PaxosNode<Long, Bytes> node = PaxosNode.builder(new Filler(), NUMBER, Codec.bytes())

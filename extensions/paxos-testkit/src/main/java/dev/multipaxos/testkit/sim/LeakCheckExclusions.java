@@ -95,6 +95,7 @@ final class LeakCheckExclusions {
             # overload control: limits, measurements and event counts. Queued and pending commands must return to zero.
             runtime.calls.ByteWindow bytesMax
             session.OverloadRule budgetRefusals credit latePeriods offered resultsToRecover served
+            runtime.calls.CommandCosts *
             runtime.calls.LogPacer commandsMax history
             runtime.calls.PendingReads requestedLeader
             runtime.execution.ApplyProgress commands slot

@@ -128,6 +128,27 @@ class FairnessEfficiencyTest {
 
     @Test
     @Tag("slow")
+    void cheap_commands_do_not_let_the_backlog_of_an_expensive_import_into_the_log() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            cluster.start();
+            cluster.applyCost(20);
+            cluster.costFactor = commandBytes -> commandBytes == COMMAND_BYTES ? 1 : 1_000;
+            int member = trial.draw("importer", 1, 3);
+            OpenLoopClient cheap = client(cluster, cluster.others(member).get(0), 200, 2_000);
+            OpenLoopClient first = new OpenLoopClient(cluster, () -> member, 50, 20);
+            cluster.pass(SECOND);
+            first.rate(0);
+            cluster.pass(SECOND);
+            ClosedLoopClient importer = new ClosedLoopClient(cluster, member, 50, 300);
+            cluster.pass(10 * SECOND);
+
+            checkNoFailure(trial, "the cheap commands", cheap.calls());
+            checkNoFailure(trial, "the import", importer.calls());
+        });
+    }
+
+    @Test
+    @Tag("slow")
     void small_commands_get_their_share_of_a_link_that_large_ones_fill() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.roundTrip(trial.draw("rttMillis", 10, 80) * MILLI);
