@@ -18,7 +18,7 @@ public final class CommandCosts {
     private static final long UNUSED_NANOS = 60_000_000_000L;
 
     private static final class Average {
-        volatile long nanos;
+        volatile long commandNanos;
         long usedNanos;
     }
 
@@ -35,11 +35,11 @@ public final class CommandCosts {
                 keptSessions = averages.size() + 2;
             }
             average = new Average();
-            average.nanos = nanos;
+            average.commandNanos = nanos;
             averages.put(session, average);
         }
-        long updated = (3 * average.nanos + Math.min(nanos, RISE_MAX * average.nanos)) / 4;
-        average.nanos = updated;
+        long updated = (3 * average.commandNanos + Math.min(nanos, RISE_MAX * average.commandNanos)) / 4;
+        average.commandNanos = updated;
         average.usedNanos = nowNanos;
         latestNanos = updated;
     }
@@ -47,6 +47,6 @@ public final class CommandCosts {
     /** {@return the cost of a session's command; that of the latest session if this one was not measured} */
     long nanosOf(long session) {
         Average average = averages.get(session);
-        return session == 0 ? NANOS_MIN : average == null ? latestNanos : average.nanos;
+        return session == 0 ? NANOS_MIN : average == null ? latestNanos : average.commandNanos;
     }
 }

@@ -165,7 +165,7 @@ final class FlowMutants {
                                 "a caller refuses a burst whose commands would meet their deadlines",
                                 "oldestWaitNanos >= timeoutNanos / 2 && count > (double) served * timeoutNanos",
                                 "count > (double) served * PERIOD_NANOS")
-                        .foundBy(OVERLOAD + "a_short_surge_that_fits_its_deadlines_completes"));
+                        .foundBy(OVERLOAD + "a_long_surge_that_fits_its_deadlines_completes"));
     }
 
     static List<Mutant> relays() {

@@ -117,6 +117,21 @@ class OverloadEfficiencyTest {
 
     @Test
     @Tag("slow")
+    void a_long_surge_that_fits_its_deadlines_completes() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            double capacity = start(trial, cluster);
+            int member = trial.draw("proposer", 1, 3);
+            OpenLoopClient client = new OpenLoopClient(cluster, () -> member, COMMAND_BYTES, 2 * capacity);
+            cluster.pass(trial.draw("seconds", 5, 8) * SECOND);
+            client.rate(0);
+            cluster.awaitCalls();
+
+            trial.atLeast("share of successes", cluster.calls().share(Calls.Call::isSuccess), 1);
+        });
+    }
+
+    @Test
+    @Tag("slow")
     void a_modest_session_is_served_beside_a_greedy_one() {
         EfficiencyTrial.run((trial, cluster) -> {
             double capacity = start(trial, cluster);
