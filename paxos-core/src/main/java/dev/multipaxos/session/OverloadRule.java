@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *       it is served in that time. Commands with longer timeouts are not affected.
  *   <li>It may then send five commands for every four results, and the others are refused at once. Each command that it
  *       sends keeps its {@link SessionQueue}s short.
- *   <li>The overload ends when the pending commands have been served without a further refusal.
+ *   <li>The overload ends once the session offers no more than it is served, or pauses until it has all results.
  * </ol>
  *
  * <p>Owned by the session's thread.
@@ -54,13 +54,13 @@ public final class OverloadRule<C extends OverloadRule.Call> {
 
     private long overloadedTimeoutNanos; // 0 unless the session is overloaded
     private double credit; // in commands
-    private long resultsToRecover;
+    private long offeredNanos; // when the latest command was offered
 
     /** Creates the rule for a session. The refuser fails a call that was never sent, with {@link #REFUSAL}. */
     public OverloadRule(ClientSession<C> session, Consumer<C> refuser, long nowNanos) {
         this.session = session;
         this.refuser = refuser;
-        this.unnumbered = new SessionQueue<>(this::refuse, nowNanos);
+        this.unnumbered = new SessionQueue<>(refuser, nowNanos);
         this.periodStartNanos = nowNanos;
     }
 
@@ -72,12 +72,16 @@ public final class OverloadRule<C extends OverloadRule.Call> {
     /** Adds a new call to {@link #unnumbered}, or refuses it. */
     public void offer(C call) {
         offered++;
-        if (overloadedTimeoutNanos != 0 && pending() == 0) {
-            overloadedTimeoutNanos = 0;
+        if (overloadedTimeoutNanos != 0 && oldest() == null) {
+            credit = Math.max(1, credit); // No result is left that could bring any.
+            if (call.queuedNanos() - offeredNanos >= SessionQueue.OVERLOADED_WAIT_NANOS) {
+                overloadedTimeoutNanos = 0;
+            }
         }
+        offeredNanos = call.queuedNanos();
         if (sheds(call)) {
             if (credit < 1) {
-                refuse(call);
+                refuser.accept(call);
                 return;
             }
             credit--;
@@ -91,30 +95,17 @@ public final class OverloadRule<C extends OverloadRule.Call> {
         return overloadedTimeoutNanos != 0 && SessionQueue.isNoLonger(call.timeoutNanos(), overloadedTimeoutNanos);
     }
 
-    private void refuse(C call) {
-        resultsToRecover = pending();
-        refuser.accept(call);
-    }
-
-    private long pending() {
-        session.raiseFloor();
-        return unnumbered().size() + session.next() - session.floor();
-    }
-
     /** Counts commands that were executed or found invalid, even if their calls had ended. */
     public void onServed(int commands, long nowNanos) {
         served += commands;
         if (overloadedTimeoutNanos != 0) {
             credit += COMMANDS_PER_RESULT * commands;
-            resultsToRecover -= commands;
-            overloadedTimeoutNanos = resultsToRecover < 0 ? 0 : overloadedTimeoutNanos;
         }
         endPeriodIfDue(nowNanos);
     }
 
     /** Records that the leader has refused a command as overloaded. */
     public void onRefused(long nowNanos) {
-        resultsToRecover = pending();
         endPeriodIfDue(nowNanos);
     }
 
@@ -124,20 +115,19 @@ public final class OverloadRule<C extends OverloadRule.Call> {
         }
         C oldest = oldest();
         long lateNanos = 0;
-        if (oldest != null) {
-            long refusals = oldest.budgetRefusals();
-            // The margin covers callers that send a command for each result, but a moment later.
-            if (offered + refusals - budgetRefusals > served + served / 16) {
-                lateNanos = longestLateTimeoutNanos(nowNanos - oldest.queuedNanos(), nowNanos - periodStartNanos);
-            }
-            budgetRefusals = refusals;
+        long refusals = oldest == null ? budgetRefusals : oldest.budgetRefusals();
+        // The margin covers callers that send a command for each result, but a moment later.
+        if (offered + refusals - budgetRefusals <= served + served / 16) {
+            overloadedTimeoutNanos = 0;
+        } else if (oldest != null) {
+            lateNanos = longestLateTimeoutNanos(nowNanos - oldest.queuedNanos(), nowNanos - periodStartNanos);
         }
+        budgetRefusals = refusals;
         lateTimeoutNanos = latePeriods == 0 ? lateNanos : Math.min(lateTimeoutNanos, lateNanos);
         latePeriods = lateNanos == 0 ? 0 : (latePeriods + 1) % PERIODS;
         if (latePeriods == 0 && lateTimeoutNanos > overloadedTimeoutNanos) {
             overloadedTimeoutNanos = lateTimeoutNanos;
             credit = 1;
-            resultsToRecover = pending();
         }
         periodStartNanos = nowNanos;
         offered = 0;

@@ -28,7 +28,7 @@ public final class SessionQueue<E extends SessionQueue.Entry> {
     }
 
     /** The commands of an overloaded session wait for this long, or for an eighth of their timeout if that is less. */
-    private static final long OVERLOADED_WAIT_NANOS = 200_000_000;
+    static final long OVERLOADED_WAIT_NANOS = 200_000_000;
 
     private final Deque<E> entries = new ArrayDeque<>(1);
     private final Consumer<E> refuser;

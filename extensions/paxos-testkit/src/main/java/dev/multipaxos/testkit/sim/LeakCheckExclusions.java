@@ -94,7 +94,7 @@ final class LeakCheckExclusions {
             runtime.peer.SentSlots *
             # overload control: limits, measurements and event counts. Queued and pending commands must return to zero.
             runtime.calls.ByteWindow bytesMax
-            session.OverloadRule budgetRefusals credit latePeriods offered resultsToRecover served
+            session.OverloadRule budgetRefusals credit latePeriods offered served
             runtime.calls.CommandCosts *
             runtime.calls.LogPacer commandsMax history
             runtime.calls.PendingReads requestedLeader
