@@ -168,6 +168,16 @@ class OwnStoreTest {
         } finally {
             go.countDown();
         }
+        await(() -> {
+            machine = none();
+            try {
+                start(FileStorage.at(directory)).close();
+                return true;
+            } catch (PaxosException.StartFailed e) {
+                assertThat(e).hasMessageContaining("IN_USE");
+                return false;
+            }
+        });
     }
 
     @Test

@@ -360,11 +360,12 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
                             && healed.stream().allMatch(SimulatedNode::isCaughtUp);
                 });
         await(bound, "liveness: a healed cluster responds to every remote client", healed, clients::areServed);
+        long repairedBy = now() + bound + REPAIR_MICROS;
         await(
                 bound + REPAIR_MICROS,
                 "repair: data lost on a corrupted disk is recovered from the peers, and the disk is intact again",
                 healed,
-                () -> repairs.areDone(now()));
+                () -> repairs.areDone(now(), repairedBy));
         // messages from earlier elections may still arrive
         long settled = now() + network.flightMicrosMax() + 10 * electionMicros;
         await(

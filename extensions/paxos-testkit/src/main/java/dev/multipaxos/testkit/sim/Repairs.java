@@ -62,10 +62,11 @@ final class Repairs {
         return List.copyOf(lost);
     }
 
-    /** Periodically restarts the nodes to check their disks. Returns whether all disks are repaired. */
-    boolean areDone(long nowMicros) {
-        repairing.removeIf(node -> node.isUp() && !node.startedWithLoss());
-        if (nowMicros >= nextCheckMicros) {
+    /** Restarts the nodes to check their disks, periodically and at the deadline. Returns whether all are repaired. */
+    boolean areDone(long nowMicros, long deadlineMicros) {
+        repairing.removeIf(Repairs::isIntact);
+        boolean isLast = nowMicros > deadlineMicros;
+        if (isLast || nowMicros >= nextCheckMicros) {
             nextCheckMicros = nowMicros + pauseMicros;
             pauseMicros *= 2;
             repairing.stream().filter(SimulatedNode::isUp).forEach(node -> {
@@ -76,6 +77,10 @@ final class Repairs {
                 }
             });
         }
-        return repairing.isEmpty();
+        return isLast ? repairing.stream().allMatch(Repairs::isIntact) : repairing.isEmpty();
+    }
+
+    private static boolean isIntact(SimulatedNode node) {
+        return node.isUp() && !node.startedWithLoss();
     }
 }
