@@ -24,7 +24,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -35,10 +34,15 @@ import org.junit.jupiter.api.io.TempDir;
 class LostFileHealthTest {
     private final List<PaxosNode<String, Long>> nodes = new ArrayList<>();
     private final CompletableFuture<Boolean> maySnapshot = new CompletableFuture<>();
-    private final AtomicBoolean isWriting = new AtomicBoolean();
+    private final CompletableFuture<String> firstWriter = new CompletableFuture<>();
 
     private final class Counter implements StateMachine<String, Long> {
+        private final String name;
         private long count;
+
+        Counter(String name) {
+            this.name = name;
+        }
 
         @Override
         public Long apply(Context at, String command) {
@@ -49,7 +53,7 @@ class LostFileHealthTest {
         public Snapshot snapshot() {
             long captured = count;
             return out -> {
-                isWriting.set(true);
+                firstWriter.complete(name);
                 maySnapshot.join();
                 new DataOutputStream(out).writeLong(captured);
             };
@@ -79,7 +83,7 @@ class LostFileHealthTest {
     void a_member_is_not_safe_to_stop_until_it_has_replaced_a_deleted_journal(@TempDir Path data) throws IOException {
         LocalNetwork network = new LocalNetwork(1);
         for (int id = 1; id <= 3; id++) {
-            nodes.add(PaxosNode.builder(new Counter(), Codec.utf8(), Codec.int64())
+            nodes.add(PaxosNode.builder(new Counter("node"), Codec.utf8(), Codec.int64())
                     .member(id, Membership.of("1=local:1", "2=local:2", "3=local:3"))
                     .transport(network.transport(id))
                     .storage(FileStorage.at(data.resolve("n" + id)).withSegmentBytes(64 << 10))
@@ -99,7 +103,7 @@ class LostFileHealthTest {
     }
 
     private PaxosNode<String, Long> startAlone(Path data) {
-        return PaxosNode.builder(new Counter(), Codec.utf8(), Codec.int64())
+        return PaxosNode.builder(new Counter("node"), Codec.utf8(), Codec.int64())
                 .member(1, Membership.of("1=local:1"))
                 .transport(new LocalNetwork(1).transport(1))
                 .storage(FileStorage.at(data).withSegmentBytes(64 << 10))
@@ -133,7 +137,7 @@ class LostFileHealthTest {
     void a_closing_host_first_replaces_a_deleted_journal(@TempDir Path data) throws IOException {
         maySnapshot.complete(true);
         GroupType<Counter, String, Long> type =
-                GroupType.of("counter", name -> new Counter(), Codec.utf8(), Codec.int64());
+                GroupType.of("counter", Counter::new, Codec.utf8(), Codec.int64());
         for (long run = 1; run <= 3; run++) {
             try (PaxosHost host = startHost(data, type, 1 << 20)) {
                 for (String name : List.of("a", "b", "c")) {
@@ -150,19 +154,22 @@ class LostFileHealthTest {
     @Test
     void a_host_names_the_group_whose_snapshot_hangs_and_not_one_that_waits_for_it(@TempDir Path data) {
         GroupType<Counter, String, Long> type =
-                GroupType.of("counter", name -> new Counter(), Codec.utf8(), Codec.int64());
+                GroupType.of("counter", Counter::new, Codec.utf8(), Codec.int64());
         try (PaxosHost host = startHost(data, type, 64 << 10)) {
             try {
                 host.create(type, "a").join();
                 host.create(type, "b").join();
                 String command = "x".repeat(16 << 10);
-                while (!isWriting.get()) {
+                while (!firstWriter.isDone()) {
                     host.group(type, "b").propose(command).join();
                 }
+                // The log of "a" is not empty either, so the journal may ask that group for its snapshot first.
+                String hung = firstWriter.join();
+                String waiting = hung.equals("a") ? "b" : "a";
                 while (!host.status().health().toString().contains("1 more in other groups")) {
-                    host.group(type, "a").propose(command).join();
+                    host.group(type, waiting).propose(command).join();
                 }
-                assertThat(host.status().health().toString()).contains("in group \"b\"");
+                assertThat(host.status().health().toString()).contains("in group \"" + hung + "\"");
             } finally {
                 maySnapshot.complete(true);
             }
