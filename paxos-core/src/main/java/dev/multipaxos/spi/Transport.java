@@ -420,6 +420,16 @@ public interface Transport extends AutoCloseable {
     }
 
     /**
+     * Reports how many clients are connected, so that the node can warn before the limit is reached. Like {@link
+     * #certificateStatus}, this method may be called at any time and does not block.
+     *
+     * @return the connections and their limit; the default is {@link ClientConnections#NONE}
+     */
+    default ClientConnections clientConnections() {
+        return ClientConnections.NONE;
+    }
+
+    /**
      * Finds the node id in this transport's own certificate. This method may be called before or after {@link #start}.
      *
      * @return the node id; 0 without a certificate, or if the certificate names no node id or several

@@ -2,6 +2,7 @@ package dev.multipaxos.util;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.CertificateStatus;
+import dev.multipaxos.spi.ClientConnections;
 import dev.multipaxos.spi.Transport;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -77,6 +78,11 @@ public class ForwardingTransport implements Transport {
     @Override
     public CertificateStatus certificateStatus() {
         return delegate.certificateStatus();
+    }
+
+    @Override
+    public ClientConnections clientConnections() {
+        return delegate.clientConnections();
     }
 
     @Override

@@ -375,12 +375,9 @@ public final class ClientService {
         publishedInstanceId = instanceId;
     }
 
-    /**
-     * Informs the clients which node is the new leader. This node announces itself only if it has a service, whose
-     * clients would otherwise sleep through the rest of their backoff.
-     */
-    public void leaderChanged(boolean leading, int leader) {
-        if ((leading && !execution.hasService()) || clients.isEmpty()) {
+    /** Informs the clients which node is the new leader, so that they do not sleep through their backoff. */
+    public void leaderChanged(int leader) {
+        if (clients.isEmpty()) {
             return;
         }
         ClientMessage notification = new ClientMessage.NotLeader(0, leader, members.get());

@@ -145,7 +145,7 @@ public final class Leadership implements PendingProposals.Target {
                     ballot,
                     replica.chosenUpTo());
         }
-        parts.clients().leaderChanged(leading, leader);
+        parts.clients().leaderChanged(leader);
         parts.listener().leaderChanged(leader);
         parts.meters().leaderChanged(leader, ballot.round());
     }

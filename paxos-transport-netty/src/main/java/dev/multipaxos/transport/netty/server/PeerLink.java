@@ -107,6 +107,7 @@ public final class PeerLink {
     private @Nullable ScheduledFuture<?> reconnectTask;
     private int failures;
     private boolean refused;
+    private boolean isRefusalExpected; // whether the node has refused only because it was not ready yet
     private boolean wasUnreachable; // whether an attempt has found no process since the last refusal
     private long refusedSinceNanos;
     private boolean withoutTls; // applies to the next attempt
@@ -170,7 +171,7 @@ public final class PeerLink {
      */
     void nudge() {
         loop.execute(() -> {
-            if (!refused) {
+            if (!refused || isRefusalExpected) {
                 reconnectNow();
             }
         });
@@ -287,9 +288,9 @@ public final class PeerLink {
         }
         refused = true;
         wasUnreachable = false;
-        boolean isExpected = RefusalTexts.codeOfConnection(reason) == ErrorCode.TRANSIENT
+        isRefusalExpected = RefusalTexts.codeOfConnection(reason) == ErrorCode.TRANSIENT
                 && nowNanos - refusedSinceNanos < REFUSAL_GRACE_NANOS;
-        Level level = isExpected ? Level.INFO : Level.WARN;
+        Level level = isRefusalExpected ? Level.INFO : Level.WARN;
         logOnce(
                 level + Connection.withoutLocalPort(channel, reason),
                 () -> LOG.atLevel(level).log("no connection to node {} at {}: {}", node, to, PeerText.oneLine(reason)));
