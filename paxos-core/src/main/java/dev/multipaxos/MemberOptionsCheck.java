@@ -4,6 +4,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.peer.Address;
+import dev.multipaxos.runtime.peer.LoopbackSpellings;
 import dev.multipaxos.wire.Names;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -82,9 +83,15 @@ final class MemberOptionsCheck {
 
     /**
      * {@return a copy of the options whose join settings have the values that were passed to the builder's {@code
-     * zone(…)} and {@code allowBootstrap(…)} methods} An empty zone leaves the zone unchanged.
+     * zone(…)} and {@code allowBootstrap(…)} methods} An empty zone leaves the zone unchanged. The transport of
+     * the copy dials {@link LoopbackSpellings loopback addresses as they were written}.
      */
-    static MemberOptions completed(MemberOptions options) {
+    static MemberOptions completed(MemberOptions given) {
+        MemberOptions options = given.with(copy -> {
+            if (given.transport != null) { // The builder reports a missing transport.
+                copy.transport = LoopbackSpellings.of(given);
+            }
+        });
         JoinConfig join = options.joinConfig;
         if (join != null) {
             JoinConfig zoned = options.zone.isEmpty() ? join : join.inZone(options.zone);
@@ -96,7 +103,7 @@ final class MemberOptionsCheck {
             throw new PaxosException.InvalidConfiguration(List.of(
                     "allowBootstrap(false) needs cluster(…) or join(…); member(…) bootstraps on an empty directory"));
         }
-        return options.with(copy -> {});
+        return options;
     }
 
     private static List<String> clusterProblems(JoinConfig wanted) {

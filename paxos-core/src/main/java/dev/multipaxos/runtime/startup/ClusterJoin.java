@@ -228,7 +228,7 @@ public final class ClusterJoin {
      * {@return the handshake message of a client that requests the member list} A cluster id of 0 matches any cluster.
      */
     public static Bytes clientHello(int group, long cluster) {
-        return HelloCodec.encode(new Hello.Client(Hello.PROTOCOL_VERSION, cluster, group));
+        return HelloCodec.encode(new Hello.Client(Hello.PROTOCOL_VERSION, cluster, group).operating());
     }
 
     /** {@return the request for a node's identity and the members of its cluster} */

@@ -144,9 +144,24 @@ public sealed interface Hello {
      *     this flag, because it does not know what runs at an address: a node or a host
      * @param discovers whether the sender is a node that is looking for its cluster
      * @param member the member or host that the client wants to reach, or 0 for the one that accepts the connection
+     * @param operates whether the sender is a member, or a client with a pending membership call
+     * @param relayed whether a member sends this handshake on behalf of a client whose connection it relays
      */
-    record Client(int version, long cluster, int group, boolean acceptsHosts, boolean discovers, int member)
+    record Client(
+            int version,
+            long cluster,
+            int group,
+            boolean acceptsHosts,
+            boolean discovers,
+            int member,
+            boolean operates,
+            boolean relayed)
             implements Hello {
+        /** Creates a handshake that asks for a member. */
+        public Client(int version, long cluster, int group, boolean acceptsHosts, boolean discovers, int member) {
+            this(version, cluster, group, acceptsHosts, discovers, member, false, false);
+        }
+
         /** Creates a handshake for the member that accepts the connection. */
         public Client(int version, long cluster, int group, boolean acceptsHosts, boolean discovers) {
             this(version, cluster, group, acceptsHosts, discovers, 0);
@@ -164,7 +179,22 @@ public sealed interface Hello {
 
         /** {@return a copy that asks for the given member, or for any member if the id is 0} */
         public Client forMember(int id) {
-            return new Client(version, cluster, group, acceptsHosts, discovers, id);
+            return new Client(version, cluster, group, acceptsHosts, discovers, id, operates, relayed);
+        }
+
+        /** {@return a copy with the flag {@link #operates}} */
+        public Client operating() {
+            return new Client(version, cluster, group, acceptsHosts, discovers, member, true, relayed);
+        }
+
+        /** {@return the copy that a relay sends} It asks for no member, so it cannot be relayed a second time. */
+        public Client asRelayed() {
+            return new Client(version, cluster, group, acceptsHosts, discovers, 0, operates, true);
+        }
+
+        /** {@return whether the sender claims to be an operator or a member} Only they set the other two flags. */
+        public boolean mayUseReserve() {
+            return operates || acceptsHosts || discovers;
         }
     }
 

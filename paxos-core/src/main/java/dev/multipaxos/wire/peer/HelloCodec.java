@@ -69,7 +69,9 @@ public final class HelloCodec {
                             .setGroup(client.group())
                             .setAcceptsHosts(client.acceptsHosts())
                             .setDiscovers(client.discovers())
-                            .setMember(client.member()))
+                            .setMember(client.member())
+                            .setOperates(client.operates())
+                            .setRelayed(client.relayed()))
                     .build();
         } else if (hello instanceof Hello.Refusal refusal) {
             return HelloFrame.newBuilder()
@@ -126,7 +128,9 @@ public final class HelloCodec {
                         proto.getClient().getAcceptsHosts(),
                         proto.getClient().getDiscovers(),
                         (int) HeaderFields.notNegative(
-                                "the requested member", proto.getClient().getMember()));
+                                "the requested member", proto.getClient().getMember()),
+                        proto.getClient().getOperates(),
+                        proto.getClient().getRelayed());
             case REFUSAL ->
                 new Hello.Refusal(
                         version, PeerText.oneLine(proto.getRefusal().getReason()), exclusion(proto.getRefusal()));

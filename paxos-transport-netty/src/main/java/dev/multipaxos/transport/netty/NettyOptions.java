@@ -1,5 +1,7 @@
 package dev.multipaxos.transport.netty;
 
+import dev.multipaxos.Limits;
+import dev.multipaxos.transport.netty.io.DescriptorLimit;
 import dev.multipaxos.transport.netty.io.Frame;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,8 +24,10 @@ import java.util.List;
  * @param clientOutboundBytesMax the maximum number of bytes queued for one client; 8 MiB by default. The limit must be
  *     at least the maximum frame size. A client whose queue exceeds the limit is disconnected. A higher limit uses more
  *     memory for each stalled client
- * @param clientConnectionsMax the maximum number of connected clients; 1,024 by default. Further clients are refused
- *     with an explanation. A higher limit uses more memory and sockets
+ * @param clientConnectionsMax the maximum number of connections that clients may open to this node. The default is
+ *     three quarters of the process's limit on open files, but at most {@link Limits#SESSIONS_MAX}. A further client
+ *     connects through another member, or fails with an explanation. Members and operators are admitted beyond the
+ *     limit, unless it is 0. A higher limit uses more memory and sockets
  * @param reconnectMin the initial backoff before reconnecting to a node; 20 ms by default. A shorter backoff causes
  *     more connection attempts to an offline node
  * @param reconnectMax the maximum backoff; 2 s by default. The backoff doubles until it reaches this value. Each delay
@@ -246,7 +250,7 @@ public record NettyOptions(
         private Duration pingInterval = Duration.ofSeconds(5);
         private int peerOutboundBytesMax = 16 << 20;
         private int clientOutboundBytesMax = 8 << 20;
-        private int clientConnectionsMax = 1_024;
+        private int clientConnectionsMax = Math.min(DescriptorLimit.CLIENT_SOCKETS, Limits.SESSIONS_MAX);
         private Duration reconnectMin = Duration.ofMillis(20);
         private Duration reconnectMax = Duration.ofSeconds(2);
         private Duration bulkIdle = Duration.ofSeconds(10);
@@ -289,7 +293,7 @@ public record NettyOptions(
         }
 
         /**
-         * Sets {@link NettyOptions#clientConnectionsMax}. The default is 1,024.
+         * Sets {@link NettyOptions#clientConnectionsMax}. The default depends on the limit on open files.
          *
          * @param clientConnectionsMax the limit, or 0 to serve no clients
          */

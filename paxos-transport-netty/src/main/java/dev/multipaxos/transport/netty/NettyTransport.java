@@ -3,10 +3,12 @@ package dev.multipaxos.transport.netty;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Authorizer;
 import dev.multipaxos.spi.CertificateStatus;
+import dev.multipaxos.spi.ClientConnections;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.transport.netty.io.Frame;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.io.NettyVersion;
+import dev.multipaxos.transport.netty.io.OwnThread;
 import dev.multipaxos.transport.netty.io.WriteQueue;
 import dev.multipaxos.transport.netty.server.AcceptedConnection;
 import dev.multipaxos.transport.netty.server.InboundConnections;
@@ -46,8 +48,8 @@ import org.slf4j.LoggerFactory;
  * the size limit is always 64 KiB. A connection that receives no data for three ping intervals is closed. The frame
  * layout is described in {@code docs/internals/transport.md}.
  *
- * <b>Threads.</b> The transport runs {@link NettyOptions#eventLoopThreads} threads named {@code paxos-netty-N}. While
- * there are host names to resolve, it also runs the thread {@code paxos-netty-resolver}. The methods {@link #start} and
+ * <b>Threads.</b> The transport runs {@link NettyOptions#eventLoopThreads} threads named {@code paxos-netty-N}. For
+ * each host name that it is resolving, it also runs a thread {@code paxos-netty-resolver}. The methods {@link #start} and
  * {@link #close} block, and must not be called from the transport's own threads. All other methods may be called from
  * any thread and do not block.
  *
@@ -57,6 +59,8 @@ import org.slf4j.LoggerFactory;
 public final class NettyTransport implements Transport {
 
     private static final Logger LOG = LoggerFactory.getLogger(NettyTransport.class);
+
+    private static final String START_THREAD = "paxos-netty-start";
 
     private final NettyOptions options;
     private final @Nullable Tls tls;
@@ -146,6 +150,12 @@ public final class NettyTransport implements Transport {
     }
 
     @Override
+    public ClientConnections clientConnections() {
+        TransportState now = transportState;
+        return now == null ? ClientConnections.NONE : now.inboundConnections().clientConnections();
+    }
+
+    @Override
     public int certifiedNode() throws IOException {
         Certificates loaded = loadCertificates();
         return loaded == null ? 0 : loaded.certifiedNode();
@@ -154,7 +164,7 @@ public final class NettyTransport implements Transport {
     /** {@return the certificates, which are loaded on first use; null without TLS} */
     synchronized @Nullable Certificates loadCertificates() throws IOException {
         if (certificates == null && tls != null) {
-            certificates = new Certificates(tls.settings(), "paxos-netty-tls");
+            certificates = OwnThread.call(START_THREAD, () -> new Certificates(tls.settings(), "paxos-netty-tls"));
         }
         return certificates;
     }
@@ -180,7 +190,8 @@ public final class NettyTransport implements Transport {
         Certificates certificates = loadCertificates();
         InboundConnections inboundConnections = new InboundConnections(
                 options, receiver, frameBytesMax, rateLimitedWarnings, certificates, authorizer, this::onPeerAdmitted);
-        TransportState started = TransportState.start(address, options, receiver, inboundConnections, certificates);
+        TransportState started = OwnThread.call(
+                START_THREAD, () -> TransportState.start(address, options, receiver, inboundConnections, certificates));
         transportState = started;
         if (certificates != null) {
             certificates.checkPeersWith(
@@ -207,7 +218,8 @@ public final class NettyTransport implements Transport {
     private void probe(Receiver receiver, String address, Consumer<String> done) {
         try {
             if (HelloCodec.decode(receiver.hello(0)) instanceof Hello.Member own) {
-                Bytes hello = HelloCodec.encode(new Hello.Client(Hello.PROTOCOL_VERSION, own.cluster(), own.group()));
+                Bytes hello = HelloCodec.encode(
+                        new Hello.Client(Hello.PROTOCOL_VERSION, own.cluster(), own.group()).operating());
                 ask(address, hello, ClientCodec.head(new ClientMessage.Describe(1)), new Answer() {
                     @Override
                     public void answered(Bytes frame) {
@@ -276,7 +288,8 @@ public final class NettyTransport implements Transport {
     public void connect(int node, String address) {
         HostPort remote = HostPort.parseRemote(address);
         PeerLink.Shared shared = transportState().links();
-        transportState().inboundConnections().members().put(node, remote);
+        InboundConnections inbound = transportState().inboundConnections();
+        inbound.members().put(node, remote);
         peers.compute(node, (id, known) -> {
             if (known != null) {
                 known.moveTo(remote);
@@ -288,9 +301,21 @@ public final class NettyTransport implements Transport {
                             id,
                             remote,
                             frameBytesMax,
-                            transportState().inboundConnections().activity(node));
+                            inbound.activity(node),
+                            () -> forgetIfUnwanted(node, inbound));
             peer.start();
             return peer;
+        });
+    }
+
+    /** A peer is kept until its link has stopped, so that the events of two links to one node are never reordered. */
+    private void forgetIfUnwanted(int node, InboundConnections inbound) {
+        peers.computeIfPresent(node, (id, peer) -> {
+            if (peer.isWanted()) {
+                return peer;
+            }
+            inbound.forgetActivity(node);
+            return null;
         });
     }
 
@@ -484,8 +509,8 @@ public final class NettyTransport implements Transport {
     }
 
     /**
-     * Writes as much queued data as the sockets accept, closes every connection and joins every thread. The receiver
-     * may be called until this method returns, but not afterwards. Calling this method again has no effect.
+     * Writes as much queued data as the sockets accept, closes every connection and joins every thread, except
+     * one that waits for a slow name server. The receiver may be called until this method returns, but not afterwards. Calling this method again has no effect.
      *
      * @throws IllegalStateException if called from one of the transport's own threads
      */
@@ -495,10 +520,11 @@ public final class NettyTransport implements Transport {
         if (now != null) {
             now.loops().checkOutside(); // Check before locking: the lock's holder may be waiting for this thread.
         }
-        closeOutside();
+        OwnThread.call("paxos-netty-close", this::closeOutside);
     }
 
-    private synchronized void closeOutside() {
+    /** {@return whether the transport was running} */
+    private synchronized boolean closeOutside() {
         TransportState now = transportState;
         synchronized (sending) {
             flush();
@@ -511,5 +537,6 @@ public final class NettyTransport implements Transport {
             now.close();
             transportState = null;
         }
+        return now != null;
     }
 }

@@ -20,6 +20,7 @@ import dev.multipaxos.transport.netty.client.SubmitFrames;
 import dev.multipaxos.transport.netty.client.connect.ClientSettings;
 import dev.multipaxos.transport.netty.client.routing.MemberLocator;
 import dev.multipaxos.transport.netty.io.HostPort;
+import dev.multipaxos.transport.netty.io.OwnThread;
 import dev.multipaxos.transport.netty.tls.Certificates;
 import java.io.IOException;
 import java.time.Duration;
@@ -358,7 +359,7 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
             check(problems, group >= 1, "group " + group + " must be positive");
             Certificates certificates = null;
             try {
-                certificates = tls == null ? null : new Certificates(tls.settings(), "paxos-client-tls");
+                certificates = tls == null ? null : loadCertificates(tls);
             } catch (IOException e) {
                 problems.add(String.valueOf(e.getMessage()));
             }
@@ -379,6 +380,10 @@ public final class PaxosClient<C, R> implements RemoteGroup<C, R>, AutoCloseable
                     keepAliveInterval,
                     nativeEpoll,
                     certificates);
+        }
+
+        private static Certificates loadCertificates(Tls tls) throws IOException {
+            return OwnThread.call("paxos-client-start", () -> new Certificates(tls.settings(), "paxos-client-tls"));
         }
 
         private static void checkDuration(List<String> problems, String name, Duration value) {

@@ -88,6 +88,12 @@ public final class ModelCluster {
     /** The number of connections that a member admits. */
     public int clientsMax = Integer.MAX_VALUE;
 
+    /** These members admit no further connection. */
+    final Set<Integer> full = new HashSet<>();
+
+    /** How long a member takes to respond to a handshake. */
+    int handshakeMillis;
+
     /** The cluster id that the members report to new connections. */
     public long clusterId = 77;
 
@@ -169,6 +175,12 @@ public final class ModelCluster {
         clients.stream()
                 .filter(client -> client.member != leader && !hung.contains(client.member))
                 .forEach(client -> client.reply(notLeader(0)));
+    }
+
+    /** Like {@link #elect}, but the new leader notifies its own clients too, as members of this version do. */
+    public void electAndAnnounce(int member) {
+        elect(member);
+        clients.stream().filter(client -> client.member == member).forEach(client -> client.reply(notLeader(0)));
     }
 
     /** Discards the proposals that are not chosen yet, as in a failover. */
@@ -291,6 +303,7 @@ public final class ModelCluster {
         private final MemorySocket socket;
         private boolean admitted;
         private boolean isBlocked;
+        private boolean hasWaited;
         private long lastQuery;
         private long linkFreeNanos; // the elapsed time at which the link has carried all messages so far
 
@@ -304,7 +317,11 @@ public final class ModelCluster {
         @Override
         public void onFrame(Frame frame) {
             try {
-                if (frame.kind() == Frame.HELLO && connections(member) >= clientsMax) {
+                if (frame.kind() == Frame.HELLO && handshakeMillis > 0 && !hasWaited) {
+                    hasWaited = true;
+                    network.loop.schedule(() -> onFrame(frame), handshakeMillis, TimeUnit.MILLISECONDS);
+                } else if (frame.kind() == Frame.HELLO
+                        && (full.contains(member) || connections(member) >= clientsMax)) {
                     socket.deliver(Frame.REFUSED, Bytes.utf8("full (option clientConnectionsMax)"), Bytes.EMPTY);
                 } else if (frame.kind() == Frame.HELLO) {
                     FeatureLevels levels = new FeatureLevels(FeatureLevels.KNOWN, 0, 0, 0);
@@ -320,7 +337,7 @@ public final class ModelCluster {
                             Bytes.EMPTY,
                             1,
                             levels,
-                            "",
+                            MemoryNetwork.address(member).toString(),
                             0,
                             Contact.Kind.UNKNOWN,
                             0,

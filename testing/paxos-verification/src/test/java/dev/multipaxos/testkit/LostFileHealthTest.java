@@ -136,8 +136,7 @@ class LostFileHealthTest {
     @Test
     void a_closing_host_first_replaces_a_deleted_journal(@TempDir Path data) throws IOException {
         maySnapshot.complete(true);
-        GroupType<Counter, String, Long> type =
-                GroupType.of("counter", Counter::new, Codec.utf8(), Codec.int64());
+        GroupType<Counter, String, Long> type = GroupType.of("counter", Counter::new, Codec.utf8(), Codec.int64());
         for (long run = 1; run <= 3; run++) {
             try (PaxosHost host = startHost(data, type, 1 << 20)) {
                 for (String name : List.of("a", "b", "c")) {
@@ -153,8 +152,7 @@ class LostFileHealthTest {
 
     @Test
     void a_host_names_the_group_whose_snapshot_hangs_and_not_one_that_waits_for_it(@TempDir Path data) {
-        GroupType<Counter, String, Long> type =
-                GroupType.of("counter", Counter::new, Codec.utf8(), Codec.int64());
+        GroupType<Counter, String, Long> type = GroupType.of("counter", Counter::new, Codec.utf8(), Codec.int64());
         try (PaxosHost host = startHost(data, type, 64 << 10)) {
             try {
                 host.create(type, "a").join();

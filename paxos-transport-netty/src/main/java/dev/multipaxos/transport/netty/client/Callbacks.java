@@ -44,6 +44,7 @@ public final class Callbacks {
     private final ThreadPoolExecutor threads;
     private final List<Thread> createdThreads = new CopyOnWriteArrayList<>(); // the threads of the `threads` pool
     private volatile @Nullable Thread loopThread;
+    private volatile @Nullable Thread sleepingWatchdog; // set while the watchdog waits for the loop's next callback
     private volatile boolean finished;
 
     /**
@@ -97,6 +98,7 @@ public final class Callbacks {
         if (!ended.isEmpty()) {
             calls.unlock();
             try {
+                wakeWatchdog();
                 serve();
             } finally {
                 calls.lock();
@@ -149,19 +151,38 @@ public final class Callbacks {
     private void runWatchdog() {
         long openNanos = System.nanoTime();
         while (System.nanoTime() - openNanos < IDLE_NANOS && !finished) {
+            long beforeSleep = taken.get();
+            awaitCallback();
             long before = taken.get();
             LockSupport.parkNanos(this, WATCHDOG_INTERVAL_NANOS);
             endInPlaceOfLoop(expire);
             if (taken.get() == before && !ended.isEmpty()) {
                 tryExecute(this::serve);
             }
-            if (anyOpen.getAsBoolean()) {
+            if (anyOpen.getAsBoolean() || taken.get() != beforeSleep) {
                 openNanos = System.nanoTime();
             }
         }
         watched.set(false);
         if (anyOpen.getAsBoolean() && !finished) {
             watch();
+        }
+    }
+
+    /** Lets the watchdog sleep while the loop runs no callback, because nothing can block the loop then. */
+    private void awaitCallback() {
+        sleepingWatchdog = Thread.currentThread(); // Set first, so that either side sees the other's change.
+        if (calls.isLocked() && ended.isEmpty() && !finished) {
+            LockSupport.parkNanos(this, IDLE_NANOS);
+        }
+        sleepingWatchdog = null;
+    }
+
+    private void wakeWatchdog() {
+        Thread sleeping = sleepingWatchdog;
+        if (sleeping != null) {
+            sleepingWatchdog = null;
+            LockSupport.unpark(sleeping);
         }
     }
 
@@ -192,6 +213,7 @@ public final class Callbacks {
         closing.start();
         end.await(closing, Objects.requireNonNullElse(loopThread, closing));
         finished = true;
+        wakeWatchdog();
         threads.setKeepAliveTime(0, TimeUnit.SECONDS);
         createdThreads.forEach(thread -> end.await(thread, thread));
         serve();

@@ -372,6 +372,28 @@ public final class GroupClient {
         sessions.forEach(CommandCalls::endRenewal);
     }
 
+    /** Fails the calls for the leader that cannot have taken effect, because no server has room for the client. */
+    public void failWithoutRoom(String lastError) {
+        Predicate<ClientCall<?>> fails = call -> !call.mayTakeEffect() && failWithoutRoom(call, lastError);
+        sessions.forEach(session -> session.removeIf(fails));
+        queries.removeIf(fails);
+    }
+
+    /** Like {@link #failWithoutRoom(String)}, for the reads from the nearest replica. */
+    public void failNearestWithoutRoom(String lastError) {
+        nearestReads.removeIf(call -> failWithoutRoom(call, lastError));
+    }
+
+    private static boolean failWithoutRoom(ClientCall<?> call, String lastError) {
+        if (call.isWatch()) {
+            return false;
+        }
+        call.fail(new PaxosException.Unavailable("the servers have no room for another client"
+                + (call.isCommand() ? "; the command was not executed and will not be" : "")
+                + ". Last error: " + lastError));
+        return true;
+    }
+
     /** Fails all calls because the client is closed. */
     void failAll() {
         removeIf(PendingCall::failClosed);

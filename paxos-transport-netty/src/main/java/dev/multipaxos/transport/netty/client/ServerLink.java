@@ -8,7 +8,6 @@ import dev.multipaxos.transport.netty.client.connect.ConnectionAttempt;
 import dev.multipaxos.transport.netty.client.connect.ConnectionRace;
 import dev.multipaxos.transport.netty.client.connect.ConnectionUser;
 import dev.multipaxos.transport.netty.client.connect.DirectSwitch;
-import dev.multipaxos.transport.netty.client.connect.RecoveryCheck;
 import dev.multipaxos.transport.netty.client.connect.ServerConnection;
 import dev.multipaxos.transport.netty.client.connect.Target;
 import dev.multipaxos.transport.netty.connection.Connection;
@@ -23,9 +22,11 @@ import dev.multipaxos.wire.peer.Hello;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,10 @@ import org.slf4j.event.Level;
 /**
  * A client's connection to one server. Whenever the connection is lost or abandoned, the link reconnects to
  * the same or another member. The link also tracks the backoff during which no requests should be sent.
+ *
+ * <p>A member announces a new leader only to the clients that are connected to it. A link that seeks the leader
+ * therefore keeps its connection until it has the next one, and waits without a connection only after it has tried
+ * every server.
  *
  * Owned by one event loop.
  */
@@ -57,6 +62,14 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
 
         /** {@return whether a call other than a watch awaits its response on this link} */
         boolean awaitsResponse();
+
+        /** See {@link ConnectionUser#operates}. */
+        default boolean operates() {
+            return false;
+        }
+
+        /** Called after each refusal once the servers have had no room for this client for a whole retry interval. */
+        void onNoRoom();
 
         /** {@return where the link parks a pinned connection that it leaves; null to close such a connection} */
         default @Nullable ParkedConnections parked() {
@@ -95,6 +108,10 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
 
     /** The attempts to connect; null unless the link is connecting. */
     private @Nullable ConnectionRace race;
+    /** The pause before the next race; null unless the link is in that pause. */
+    private @Nullable Future<?> nextRace;
+    /** The number of servers that the link still tries without a pause. */
+    private int untried;
     /** The search for a direct connection; null unless {@link #admitted} is relayed. */
     private @Nullable DirectSwitch directSwitch;
 
@@ -102,8 +119,6 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     private @Nullable ServerConnection opened;
     /** Equal to {@link #opened}, but cleared as soon as the connection is abandoned. */
     private @Nullable ServerConnection admitted;
-
-    private @Nullable RecoveryCheck recovery; // for the last connection
 
     /** The address under which the server of {@link #opened} is known, even if it was reached through another. */
     private HostPort server;
@@ -117,6 +132,8 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     private KnownInstance instance = new KnownInstance();
     private @Nullable ServerLink sibling; // another connection of the same client
     private long notBeforeNanos;
+    private @Nullable Long pausedSinceNanos; // the first pause on this connection since the last result
+    private @Nullable Long fullSinceNanos; // the first refusal for lack of room since the last result
     private @Nullable String lastError; // null if nothing has failed since the last result
     private final Set<String> errorsLogged = new LinkedHashSet<>();
     private boolean closed;
@@ -153,6 +170,7 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     /** Connects, and maintains a connection from then on. */
     public void start() {
         runtime.onStarting(this);
+        untried = servers.others(server).size();
         connectAfter(0);
     }
 
@@ -161,9 +179,14 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
         return admitted != null;
     }
 
-    /** {@return whether the link is connected and not backing off} */
+    /** {@return whether the link is connected, and is neither backing off nor moving} */
     public boolean isReady(long now) {
-        return admitted != null && now - notBeforeNanos >= 0;
+        return admitted != null && now - notBeforeNanos >= 0 && !isMoving();
+    }
+
+    /** {@return whether the link is opening its next connection, or is about to} */
+    public boolean isMoving() {
+        return race != null || nextRace != null;
     }
 
     /** {@return the id of the connected or most recently connected member} */
@@ -236,6 +259,8 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
         servers.progress();
         if (admitted != null) {
             lastError = null;
+            pausedSinceNanos = null;
+            fullSinceNanos = null;
             runtime.foreignServers().onResult();
         }
     }
@@ -248,13 +273,57 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
         }
         long pause = Math.max(PAUSE_NANOS_MIN, servers.pauseNanos());
         notBeforeNanos = now + pause;
+        pausedSinceNanos = pausedSinceNanos == null ? now : pausedSinceNanos;
         loop.schedule(() -> runtime.runTask(user::onReady), pause, TimeUnit.NANOSECONDS);
     }
 
-    /** Ends the current pause. */
+    /** Stays with the connected member, which has become the leader, and ends the current pause. */
     public void resume() {
+        stopMoving();
         notBeforeNanos = connector.nanoTime();
         user.onReady();
+    }
+
+    /** Moves to the leader. Returns false instead if that server has recently failed. */
+    public boolean moveTo(HostPort leader, String why) {
+        if (race != null && race.address().equals(leader)) {
+            return true;
+        } else if (!servers.prefer(leader)) {
+            return false;
+        }
+        stopMoving();
+        lastError = server + ": " + why;
+        long pauseNanos = servers.pauseNanos();
+        connectAfter(servers.followsRedirect() ? 0 : pauseNanos);
+        return true;
+    }
+
+    /** Backs off. Moves to the next server instead if this one has kept the client waiting for a retry interval. */
+    public void pauseOrMoveOn(String why) {
+        if (isMoving() || !hasLasted(pausedSinceNanos)) {
+            pause();
+            return;
+        }
+        lastError = server + ": " + why;
+        if (servers.isMember(server)) { // At another address, a load balancer may pick another member.
+            servers.skip(server);
+        }
+        connectAfter(0);
+    }
+
+    private boolean hasLasted(@Nullable Long sinceNanos) {
+        return sinceNanos != null && connector.nanoTime() - sinceNanos >= connector.retryNanos();
+    }
+
+    private void stopMoving() {
+        if (nextRace != null) {
+            nextRace.cancel(false);
+            nextRace = null;
+        }
+        if (race != null) {
+            race.cancel();
+            race = null;
+        }
     }
 
     /** Closes the connection in order to try another member. {@link User#onDisconnected} follows. */
@@ -302,9 +371,7 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     public void close() {
         closed = true;
         endDirectSwitch();
-        if (race != null) {
-            race.cancel();
-        }
+        stopMoving();
         ServerConnection last = opened;
         if (last != null) {
             last.disconnect();
@@ -313,14 +380,12 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
 
     private void connectAfter(long pauseNanos) {
         if (!closed) {
-            loop.schedule(this::chooseAndConnect, pauseNanos, TimeUnit.NANOSECONDS);
+            nextRace = loop.schedule(this::chooseAndConnect, pauseNanos, TimeUnit.NANOSECONDS);
         }
     }
 
     private void chooseAndConnect() {
-        if (closed) {
-            return;
-        }
+        nextRace = null;
         choice.choose(servers, this::connect);
     }
 
@@ -344,14 +409,62 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
         lastError = address + ": " + why;
         LOG.debug("{} cannot be reached: {}", address, why);
         runtime.onUnreachable(code);
-        connectAfter(servers.pauseNanos());
+        if (admitted != null) {
+            pause();
+        } else if (opened == null) { // Otherwise a connection is closing, and onClosed continues.
+            long pauseNanos = servers.pauseNanos();
+            connectAfter(choice == Choice.LEADER && untried > 0 ? 0 : pauseNanos);
+            untried = Math.max(0, untried - 1);
+        }
+        if (code == ErrorCode.TOO_MANY_CLIENTS && admitted == null) {
+            onRefusedAsFull(address);
+        }
+    }
+
+    private void onRefusedAsFull(HostPort address) {
+        if (fullSinceNanos == null) {
+            fullSinceNanos = connector.nanoTime();
+        } else if (hasLasted(fullSinceNanos)
+                && servers.failures() > servers.others(address).size()) {
+            loop.execute(() -> runtime.runTask(user::onNoRoom));
+        }
+    }
+
+    @Override
+    public List<HostPort> onTargetFull(HostPort address) {
+        if (choice != Choice.LEADER) {
+            return List.of();
+        }
+        leave("the leader has no room for this client"); // The relayed connection may need the slot of this one.
+        return servers.others(address);
+    }
+
+    @Override
+    public boolean operates() {
+        return user.operates();
     }
 
     @Override
     public void onConnected(HostPort address, ConnectionAttempt winner) {
-        race = null;
+        runtime.runTask(() -> {
+            race = null;
+            stopMoving();
+            ServerConnection previous = opened;
+            if (previous != null) {
+                boolean wasLeft = admitted == null; // Then it is already parked or closing.
+                forget(previous);
+                if (!wasLeft && !park(previous)) {
+                    previous.disconnect();
+                }
+                user.onDisconnected();
+            }
+            adopt(address, winner);
+        });
+    }
+
+    private void adopt(HostPort address, ConnectionAttempt winner) {
         server = address;
-        recovery = new RecoveryCheck(this, address, winner);
+        pausedSinceNanos = null;
         ConnectionActivity measured = new ConnectionActivity(connector.nanoTime(), winner.handshakeNanos());
         activity = measured;
         anchor = new ConnectionPin.Anchor();
@@ -375,20 +488,12 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
 
     @Override
     public void replaceConnection(ConnectionAttempt direct) {
-        runtime.runTask(() -> {
-            ServerConnection relayed = Objects.requireNonNull(opened);
-            forget(relayed);
-            if (!park(relayed)) {
-                relayed.disconnect();
-            }
-            user.onDisconnected();
+        if (isMoving()) {
+            direct.cancel(); // The link is leaving that member.
+            endDirectSwitch();
+        } else {
             onConnected(server, direct);
-        });
-    }
-
-    @Override
-    public void onRecovered(HostPort address) {
-        servers.recovered(address);
+        }
     }
 
     private void endDirectSwitch() {
@@ -487,18 +592,23 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     @Override
     public void onClosed(ServerConnection gone) {
         if (gone != opened) {
-            return; // A direct connection has replaced it.
+            return; // Another connection has replaced it.
         }
         if (admitted != null) {
-            if (choice == Choice.LEADER && !closed && !gone.wasRefused() && !gone.hasTimedOut()) {
-                Objects.requireNonNull(recovery).start(connector);
-            }
             connector.responses().onConnectionLost();
-            servers.failed(server);
             lastError = server + ": the connection was lost";
+            if (choice == Choice.LEADER && !gone.wasRefused() && !gone.hasTimedOut()) {
+                servers.skip(server); // Perhaps only the connection has failed, so a redirect to the server counts.
+            } else {
+                servers.failed(server);
+            }
         }
         forget(gone);
-        connectAfter(servers.pauseNanos());
+        untried = servers.others(server).size();
+        if (!isMoving()) {
+            long pauseNanos = servers.pauseNanos();
+            connectAfter(pausedSinceNanos == null ? pauseNanos : 0); // One pause for each connection suffices.
+        }
         runtime.handle(user::onDisconnected);
     }
 }

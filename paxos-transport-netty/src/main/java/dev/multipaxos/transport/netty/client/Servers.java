@@ -35,6 +35,7 @@ public final class Servers {
     private final Map<HostPort, Integer> members = new HashMap<>();
     private Map<Integer, HostPort> reported = Map.of();
     private @Nullable HostPort followed; // the redirect that the last choice followed
+    private @Nullable HostPort skipped; // the server that the next choice in round-robin order passes over
     private int turn = -1;
     private int leadersInTurn; // the number of consecutive redirects that were followed
     private int failures;
@@ -83,11 +84,27 @@ public final class Servers {
     /** Records that a server is unreachable or does not respond. */
     void failed(HostPort address) {
         avoidedUntilNanos.put(address, clock.getAsLong() + AVOIDED_NANOS);
+        leadersInTurn = 0; // A failure ends a chain of redirects.
     }
 
-    /** Records that a server has responded to a new handshake, so that only its connection had failed. */
-    void recovered(HostPort address) {
-        avoidedUntilNanos.remove(address);
+    /** Makes the next choice in round-robin order pass over a server. Redirects to that server are still followed. */
+    void skip(HostPort address) {
+        skipped = address;
+    }
+
+    /** {@return whether a member is listed at the address} */
+    boolean isMember(HostPort address) {
+        return members.containsKey(address);
+    }
+
+    /** {@return all known servers except one} */
+    List<HostPort> others(HostPort address) {
+        return known.stream().filter(other -> !other.equals(address)).toList();
+    }
+
+    /** {@return whether the next choice follows a redirect} */
+    boolean followsRedirect() {
+        return leader != null && leadersInTurn < known.size();
     }
 
     private boolean isAvoided(HostPort address) {
@@ -102,6 +119,8 @@ public final class Servers {
      */
     public HostPort choose() {
         HostPort preferred = leader;
+        HostPort passed = skipped;
+        skipped = null;
         leader = null;
         followed = null;
         if (preferred != null && ++leadersInTurn <= known.size()) {
@@ -110,7 +129,10 @@ public final class Servers {
         }
         leadersInTurn = 0;
         turn = (turn + 1) % known.size();
-        for (int i = 0; i < known.size() && isAvoided(known.get(turn)); i++) {
+        for (int i = 0;
+                i < known.size()
+                        && (isAvoided(known.get(turn)) || known.get(turn).equals(passed));
+                i++) {
             turn = (turn + 1) % known.size();
         }
         return known.get(turn); // Recently failed servers were skipped, unless all servers have failed.
@@ -125,6 +147,7 @@ public final class Servers {
     void progress() {
         failures = 0;
         timeouts = 0;
+        leadersInTurn = 0;
         avoidedUntilNanos.clear();
     }
 

@@ -184,6 +184,11 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
         channel.pipeline().remove(decoder);
     }
 
+    /** {@return the size of the buffer that holds an incomplete inbound frame} */
+    public final int inboundBufferBytes() {
+        return decoder.bufferBytes();
+    }
+
     /** {@return whether this side has begun to close the connection} */
     public final boolean isClosing() {
         return closing;

@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty.io;
 
+import dev.multipaxos.Limits;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.util.Threads;
 import io.netty.bootstrap.Bootstrap;
@@ -176,7 +177,8 @@ public final class EventLoops implements AutoCloseable {
                 .group(group)
                 .channel(type)
                 .option(ChannelOption.SO_REUSEADDR, true)
-                .option(ChannelOption.SO_BACKLOG, 1_024)
+                // After a failover, all clients connect at once. The kernel lowers this value to its own maximum.
+                .option(ChannelOption.SO_BACKLOG, Limits.SESSIONS_MAX)
                 .childOption(ChannelOption.ALLOCATOR, allocator)
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)

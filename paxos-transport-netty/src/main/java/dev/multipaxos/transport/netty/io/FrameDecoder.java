@@ -59,6 +59,11 @@ public final class FrameDecoder extends ByteToMessageDecoder {
         return isSlow;
     }
 
+    /** {@return the size of the buffer that holds an incomplete frame} Called on the connection's event loop. */
+    public int bufferBytes() {
+        return actualReadableBytes() == 0 ? 0 : internalBuffer().capacity();
+    }
+
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) throws Exception {
         heard = true;

@@ -26,8 +26,14 @@ public final class HandshakeIdentity {
 
     /** {@return the hello if it is a client's request for a particular member; otherwise null} */
     public static Hello.@Nullable Client forMember(Bytes hello) {
+        Hello.Client client = client(hello);
+        return client != null && client.member() != 0 ? client : null;
+    }
+
+    /** {@return the hello if it is a client's; otherwise null} */
+    public static Hello.@Nullable Client client(Bytes hello) {
         try {
-            return HelloCodec.decode(hello) instanceof Hello.Client client && client.member() != 0 ? client : null;
+            return HelloCodec.decode(hello) instanceof Hello.Client client ? client : null;
         } catch (WireException e) {
             return null;
         }

@@ -5,9 +5,11 @@ import dev.multipaxos.util.OutOfLine;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +38,7 @@ public final class WriteQueue {
     private static final int BUFFER_BYTES_MAX = 256 * 1024;
 
     private final long bytesMax;
+    private final LongConsumer memory;
     private final CRC32C crc = new CRC32C();
     /** The total size of the unwritten frames, whether they wait in {@link #pending} or in the event loop. */
     private final AtomicLong queuedBytes = new AtomicLong();
@@ -49,6 +52,12 @@ public final class WriteQueue {
     private int lastTurnBytes = BUFFER_BYTES_MIN;
 
     public WriteQueue(long bytesMax) {
+        this(bytesMax, bytes -> {});
+    }
+
+    /** Creates a queue that reports each change in the size of its flushed buffers to {@code memory}. */
+    public WriteQueue(long bytesMax, LongConsumer memory) {
+        this.memory = memory;
         this.bytesMax = bytesMax;
     }
 
@@ -184,10 +193,21 @@ public final class WriteQueue {
 
     private void write(Channel to, ByteBuf full) {
         int bytes = full.readableBytes(); // Get the size first, because the event loop owns the buffer after the write.
-        to.writeAndFlush(full).addListener(done -> queuedBytes.addAndGet(-bytes));
+        write(to, full, memory).addListener(done -> queuedBytes.addAndGet(-bytes));
         if (!hasWritten) {
             hasWritten = true;
         }
+    }
+
+    /** Writes a buffer, and charges its capacity to {@code memory} for as long as the socket has not taken it. */
+    public static ChannelFuture write(Channel to, ByteBuf buffer, LongConsumer memory) {
+        int capacity = buffer.capacity();
+        ChannelFuture written = to.writeAndFlush(buffer);
+        if (!written.isDone()) {
+            memory.accept(capacity);
+            written.addListener(done -> memory.accept(-capacity));
+        }
+        return written;
     }
 
     /** Drops the frames that were offered but not flushed. */

@@ -15,6 +15,7 @@ import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.wire.peer.Hello;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,11 +35,13 @@ public final class AcceptedConnection extends Connection {
     private final Channel channel;
     private final Receiver receiver;
     private final int frameBytesMax;
+    private final LongConsumer memory;
     private final WriteQueue writeQueue;
 
     private InboundConnections.@Nullable Sender sender; // null for a client, and before the handshake completes
     private long reportedNanos; // when this side last told the member that data is arriving
     private long client;
+    private int inboundBytes; // the part of the client's account that holds an incomplete frame
     private Caller caller = Caller.ANYBODY; // the client's identity, set when it is admitted
     private boolean acceptsRelayedCaller; // whether a relaying member may still replace that identity
     private boolean isRelayed; // whether this member relays the connection to another member
@@ -54,7 +57,28 @@ public final class AcceptedConnection extends Connection {
         this.channel = channel;
         this.receiver = receiver;
         this.frameBytesMax = frameBytesMax;
-        this.writeQueue = new WriteQueue(options.clientOutboundBytesMax());
+        this.memory = inboundConnections.memory().open(this::onTooMuchMemory);
+        this.writeQueue = new WriteQueue(options.clientOutboundBytesMax(), memory);
+    }
+
+    private void onTooMuchMemory(long bytes) {
+        logWarning("client " + remote() + " is the slowest to send or read, with " + bytes + " bytes of buffers, and"
+                + " all clients together may hold "
+                + inboundConnections.memory().bytesMax()
+                + " bytes (a quarter of the heap's size); closed");
+        drop();
+    }
+
+    /** {@return the account of this client's buffers} */
+    LongConsumer memory() {
+        return memory;
+    }
+
+    private void chargeInboundBuffer(int bytes) {
+        if (bytes != inboundBytes) {
+            memory.accept(bytes - inboundBytes);
+            inboundBytes = bytes;
+        }
     }
 
     @Override
@@ -90,14 +114,18 @@ public final class AcceptedConnection extends Connection {
             inboundConnections.admitPeer(sender, this);
         } else if (kind != Frame.HELLO) {
             throw new FrameException("identified as a client, but sent a hello that only nodes may send");
-        } else if (relays(context, hello, response)) {
-            return;
         } else {
-            client = inboundConnections.admitClient(this);
-            if (client == 0) {
-                reject(context, inboundConnections.clientsFull(), Bytes.EMPTY);
+            Hello.Client request = HandshakeIdentity.client(hello);
+            if (request != null && request.member() != 0 && request.member() != HandshakeIdentity.node(response)) {
+                relay(context, request);
                 return;
             }
+            String refusal = inboundConnections.takeSlot(this, channel, request, false);
+            if (refusal != null) {
+                reject(context, refusal, Bytes.EMPTY);
+                return;
+            }
+            client = inboundConnections.admitClient(this);
             caller = inboundConnections.caller(names());
             acceptsRelayedCaller = true;
             writeQueue.connected(channel);
@@ -116,28 +144,25 @@ public final class AcceptedConnection extends Connection {
         InboundConnections.Sender from = sender;
         if (from != null && System.nanoTime() - reportedNanos >= REPORT_NANOS && channel.isWritable()) {
             reportProgress(context, from);
+        } else if (client != 0 && channel.isActive()) {
+            chargeInboundBuffer(inboundBufferBytes());
         }
     }
 
     private void reportProgress(ChannelHandlerContext context, InboundConnections.Sender from) {
         reportedNanos = System.nanoTime();
-        inboundConnections.activity(from.node()).onData();
+        inboundConnections.onData(from.node());
         send(context, Frame.PONG, KINDS);
     }
 
-    /** Relays or refuses the connection if the client asks for another member, and returns whether it does. */
-    private boolean relays(ChannelHandlerContext context, Bytes hello, Bytes own) {
-        Hello.Client request = HandshakeIdentity.forMember(hello);
-        if (request == null || request.member() == HandshakeIdentity.node(own)) {
-            return false;
-        }
+    /** Relays or refuses the connection of a client that asks for another member. */
+    private void relay(ChannelHandlerContext context, Hello.Client request) {
         String problem = inboundConnections.relay(this, context, request);
         isRelayed = problem == null;
         send(context, Frame.RELAY, Bytes.EMPTY);
         if (problem != null) {
             refuse(context, problem);
         }
-        return true;
     }
 
     @Override
@@ -243,7 +268,8 @@ public final class AcceptedConnection extends Connection {
             inboundConnections.peerClosed(sender, this);
         } else {
             writeQueue.disconnected(closed);
-            inboundConnections.clientClosed(client);
+            chargeInboundBuffer(0);
+            inboundConnections.forgetClient(client);
             receiver.onClientClosed(client);
         }
     }

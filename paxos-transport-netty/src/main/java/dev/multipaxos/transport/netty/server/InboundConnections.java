@@ -2,8 +2,10 @@ package dev.multipaxos.transport.netty.server;
 
 import dev.multipaxos.spi.Authorizer;
 import dev.multipaxos.spi.Caller;
+import dev.multipaxos.spi.ClientConnections;
 import dev.multipaxos.spi.Transport.Receiver;
 import dev.multipaxos.transport.netty.NettyOptions;
+import dev.multipaxos.transport.netty.io.DescriptorLimit;
 import dev.multipaxos.transport.netty.io.FrameException;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.tls.CertificateNames;
@@ -32,7 +34,7 @@ public final class InboundConnections extends ChannelInitializer<Channel> {
 
     private static final Logger LOG = LoggerFactory.getLogger(InboundConnections.class);
 
-    /** The maximum number of connections with an unfinished handshake. Only an attacker would open more. */
+    /** The maximum number of connections with an unfinished handshake. */
     private static final int HANDSHAKES_MAX = 1_024;
 
     /** Identifies a peer connection by the node and the kind of hello that opened it. */
@@ -61,7 +63,8 @@ public final class InboundConnections extends ChannelInitializer<Channel> {
     private final ConcurrentHashMap<Sender, AcceptedConnection> peers = new ConcurrentHashMap<>();
     private final ConcurrentHashMap<Long, AcceptedConnection> clients = new ConcurrentHashMap<>();
     private final ConcurrentHashMap<Integer, PeerActivity> activities = new ConcurrentHashMap<>();
-    private final AtomicInteger clientCount = new AtomicInteger();
+    private final ClientSlots slots;
+    private final ClientMemory memory;
     private final AtomicInteger handshakeCount = new AtomicInteger();
     private final AtomicLong lastClient = new AtomicLong();
     private final MemberAddresses members = new MemberAddresses();
@@ -83,6 +86,8 @@ public final class InboundConnections extends ChannelInitializer<Channel> {
         this.certificates = certificates;
         this.authorizer = authorizer;
         this.onPeerAdmitted = onPeerAdmitted;
+        this.slots = new ClientSlots(options.clientConnectionsMax(), DescriptorLimit.CLIENT_SOCKETS);
+        this.memory = new ClientMemory(ClientMemory.defaultBytes(options.clientOutboundBytesMax()));
     }
 
     @Override
@@ -121,23 +126,62 @@ public final class InboundConnections extends ChannelInitializer<Channel> {
         return activities.computeIfAbsent(node, unused -> new PeerActivity());
     }
 
-    /** {@return the id of the new client, or 0 if the client limit is reached} */
-    long admitClient(AcceptedConnection connection) {
-        if (!countClient()) {
-            return 0;
+    /** Records that data has arrived from a member. */
+    void onData(int node) {
+        PeerActivity activity = activities.get(node);
+        if (activity != null) {
+            activity.onData();
         }
+    }
+
+    /** Drops the counter of a member to which this node no longer connects. */
+    public void forgetActivity(int node) {
+        activities.remove(node);
+    }
+
+    /** {@return the use of the limit on clients} */
+    public ClientConnections clientConnections() {
+        return slots.usage();
+    }
+
+    ClientMemory memory() {
+        return memory;
+    }
+
+    /**
+     * Takes a slot for a client's connection until it closes.
+     *
+     * @param hello null if the hello is not one of this library
+     * @param isToRelay whether this member is about to relay the connection
+     * @return why the client is refused; null if it has a slot
+     */
+    @Nullable
+    String takeSlot(AcceptedConnection connection, Channel channel, Hello.@Nullable Client hello, boolean isToRelay) {
+        CertificateNames names = connection.names();
+        boolean isFromRelay = hello != null && hello.relayed() && (names == null || members.includes(names));
+        ClientSlots.Path path = isToRelay
+                ? ClientSlots.Path.TO_MEMBER
+                : isFromRelay ? ClientSlots.Path.FROM_RELAY : ClientSlots.Path.DIRECT;
+        String name = names == null ? "" : names.client();
+        ClientSlots.Claim claim =
+                new ClientSlots.Claim(path, hello != null && hello.mayUseReserve() ? name : null, () -> {
+                    connection.logWarning(connection.remote() + " has the oldest of too many operators' connections to"
+                            + " a node that is at its limit of clients (option clientConnectionsMax); closed");
+                    connection.drop();
+                });
+        String refusal = slots.admit(claim);
+        if (refusal == null) {
+            handshakeCount.decrementAndGet();
+            channel.closeFuture().addListener(ended -> slots.release(claim));
+        }
+        return refusal;
+    }
+
+    /** Registers a client that has a slot, and returns its id. */
+    long admitClient(AcceptedConnection connection) {
         long id = lastClient.incrementAndGet();
         clients.put(id, connection);
         return id;
-    }
-
-    private boolean countClient() {
-        if (clientCount.incrementAndGet() > options.clientConnectionsMax()) {
-            clientCount.decrementAndGet();
-            return false;
-        }
-        handshakeCount.decrementAndGet();
-        return true;
     }
 
     /** {@return the members to which connections may be relayed} */
@@ -162,14 +206,16 @@ public final class InboundConnections extends ChannelInitializer<Channel> {
         PeerLink.Shared links = outbound;
         if (address == null || links == null) {
             return "cannot relay the connection: this node knows no member " + hello.member();
-        } else if (!countClient()) {
-            return clientsFull();
         }
-        context.channel().closeFuture().addListener(ended -> clientCount.decrementAndGet());
+        String refusal = takeSlot(connection, context.channel(), hello, true);
+        if (refusal != null) {
+            return refusal;
+        }
         CertificateNames names = connection.names();
         RelayedCaller caller = new RelayedCaller(names == null ? "" : names.client(), authorizer != null);
         // The relay starts in a later task, so that the caller learns of it before a failure closes the connection.
-        context.executor().execute(new Relay(links, connection, context, hello, address, caller)::start);
+        context.executor()
+                .execute(new Relay(links, connection, context, hello, address, caller, connection.memory())::start);
         return null;
     }
 
@@ -198,12 +244,6 @@ public final class InboundConnections extends ChannelInitializer<Channel> {
                 ? null
                 : "this port requires TLS, but the connection is plaintext: the connecting side needs"
                         + " a certificate (NettyTransport.tls, PaxosClient.Builder.tls)";
-    }
-
-    /** {@return the refusal message for a client that exceeds the client limit} */
-    String clientsFull() {
-        return "this node already serves " + options.clientConnectionsMax()
-                + " clients (option clientConnectionsMax): try another member, or try again later";
     }
 
     /** {@return the client identity that is passed to the receiver with each of the client's frames} */
@@ -235,11 +275,6 @@ public final class InboundConnections extends ChannelInitializer<Channel> {
 
     void peerClosed(Sender sender, AcceptedConnection connection) {
         peers.remove(sender, connection);
-    }
-
-    void clientClosed(long id) {
-        clients.remove(id);
-        clientCount.decrementAndGet();
     }
 
     /** Records that a connection closed before its handshake completed. */

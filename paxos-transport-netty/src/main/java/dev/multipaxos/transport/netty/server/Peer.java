@@ -22,6 +22,7 @@ public final class Peer implements PeerLink.Use {
 
     private final int node;
     private final PeerLink.Shared shared;
+    private final Runnable onStopped;
     private final PeerLink ordinary;
     private final AuxiliaryConnection longFrames;
     private final AuxiliaryConnection bulk;
@@ -38,8 +39,16 @@ public final class Peer implements PeerLink.Use {
      * @param shared the resources shared with the links to other nodes
      * @param frameBytesMax the maximum frame size; a frame of this size always fits into an empty queue
      * @param activity supplies a counter that grows while data arrives on the connections that the peer has opened
+     * @param onStopped runs on the event loop when the ordinary link has stopped after {@link #end}
      */
-    public Peer(PeerLink.Shared shared, int node, HostPort address, int frameBytesMax, IntSupplier activity) {
+    public Peer(
+            PeerLink.Shared shared,
+            int node,
+            HostPort address,
+            int frameBytesMax,
+            IntSupplier activity,
+            Runnable onStopped) {
+        this.onStopped = onStopped;
         this.node = node;
         this.shared = shared;
         this.address = address;
@@ -145,6 +154,11 @@ public final class Peer implements PeerLink.Use {
         acceptsLongFrames = false;
         connected = false;
         shared.receiver().onPeerDisconnected(node);
+    }
+
+    @Override
+    public void stopped() {
+        onStopped.run();
     }
 
     @Override

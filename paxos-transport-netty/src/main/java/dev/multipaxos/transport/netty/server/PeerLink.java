@@ -90,6 +90,9 @@ public final class PeerLink {
          */
         default void notConnected(boolean hasTried) {}
 
+        /** Called in a later task after the link has stopped, when it has reported all its other events. */
+        default void stopped() {}
+
         /** Called after {@link #disconnected} if the node's address rejects the next attempt to connect. */
         default void exited() {}
     }
@@ -106,6 +109,14 @@ public final class PeerLink {
     private @Nullable Channel channel;
     private @Nullable ScheduledFuture<?> reconnectTask;
     private int failures;
+    private int turn; // selects among several addresses of a name
+    private int workingTurn; // the turn of the last connection
+    /**
+     * The address of a connection that the node has just closed; null once the next attempt has ended. That attempt
+     * finds out whether the node's process has exited, and must not wait for a name server.
+     */
+    private @Nullable InetSocketAddress closedAddress;
+
     private boolean refused;
     private boolean isRefusalExpected; // whether the node has refused only because it was not ready yet
     private boolean wasUnreachable; // whether an attempt has found no process since the last refusal
@@ -154,6 +165,7 @@ public final class PeerLink {
             }
             address = newAddress;
             wasJustLost = false;
+            closedAddress = null;
             reasonsLogged.clear();
             failures = 0;
             Channel old = channel;
@@ -171,7 +183,11 @@ public final class PeerLink {
      */
     void nudge() {
         loop.execute(() -> {
-            if (!refused || isRefusalExpected) {
+            Channel dialling = channel;
+            if (closedAddress != null && dialling != null && !dialling.isActive()) {
+                dialling.close(); // The node may have restarted at another address.
+            } else if (!refused || isRefusalExpected) {
+                turn = workingTurn;
                 reconnectNow();
             }
         });
@@ -219,11 +235,16 @@ public final class PeerLink {
             return;
         }
         HostPort to = address;
-        shared.resolver().resolve(to, failures, loop, (socketAddress, failure) -> {
+        if (closedAddress != null) {
+            connect(to, closedAddress, workingTurn);
+            return;
+        }
+        int dialledTurn = turn++;
+        shared.resolver().resolve(to, dialledTurn, loop, (socketAddress, failure) -> {
             if (!to.equals(address)) {
                 resolveAndConnect(); // The address changed during the lookup.
             } else if (socketAddress != null) {
-                connect(to, socketAddress);
+                connect(to, socketAddress, dialledTurn);
             } else {
                 unreachable(to, "its name cannot be resolved" + (failure == null ? "" : ": " + failure.getMessage()));
             }
@@ -234,16 +255,21 @@ public final class PeerLink {
     private boolean stopIfUnneeded() {
         if (closed || !use.isWanted()) {
             started = false;
+            closedAddress = null;
             use.notConnected(false);
+            if (!closed) {
+                loop.execute(use::stopped);
+            }
         }
         return !started;
     }
 
-    private void connect(HostPort to, InetSocketAddress socketAddress) {
+    private void connect(HostPort to, InetSocketAddress socketAddress, int dialledTurn) {
         if (stopIfUnneeded()) {
             return;
         }
-        PeerConnection outbound = new PeerConnection(to, withoutTls ? null : shared.certificates());
+        PeerConnection outbound =
+                new PeerConnection(to, socketAddress, dialledTurn, withoutTls ? null : shared.certificates());
         withoutTls = false;
         shared.loops()
                 .client(loop, shared.options().handshakeDeadline(), outbound.initializer())
@@ -266,6 +292,7 @@ public final class PeerLink {
         if (wasJustLost && wasRejected && !closed && use.isWanted()) {
             use.exited();
         }
+        closedAddress = null;
         wasJustLost = false;
     }
 
@@ -336,13 +363,17 @@ public final class PeerLink {
     private final class PeerConnection extends Connection {
 
         private final HostPort to;
+        private final InetSocketAddress resolved;
+        private final int dialledTurn;
         private final @Nullable Certificates certificates;
         private final long dialledNanos = shared.loops().nanoTime();
         private @Nullable ScheduledFuture<?> silenceChecks; // null unless the peer reports its progress
 
-        PeerConnection(HostPort to, @Nullable Certificates certificates) {
+        PeerConnection(HostPort to, InetSocketAddress resolved, int dialledTurn, @Nullable Certificates certificates) {
             super(shared.options().handshakeDeadline(), shared.options().pingInterval());
             this.to = to;
+            this.resolved = resolved;
+            this.dialledTurn = dialledTurn;
             this.certificates = certificates;
         }
 
@@ -411,6 +442,12 @@ public final class PeerLink {
                 reasonsLogged.clear();
             }
             refused = false;
+            closedAddress = null;
+            workingTurn = dialledTurn;
+            turn = dialledTurn;
+            if (use.hello() == Frame.HELLO) {
+                shared.resolver().onConnected(to, resolved, context.channel());
+            }
             admittedNanos = shared.loops().nanoTime();
             silence.onConnected(admittedNanos - dialledNanos);
             ping();
@@ -484,6 +521,7 @@ public final class PeerLink {
             if (wasAdmitted && wasStable()) {
                 failures = 0;
             }
+            closedAddress = wasAdmitted && !isClosing() && to.equals(address) ? resolved : null;
             scheduleReconnect(backOffNanos());
             if (!wasAdmitted) {
                 // A proxy in front of a dead process accepts the connection and then closes it without a response.

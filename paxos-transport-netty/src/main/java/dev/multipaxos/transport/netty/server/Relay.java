@@ -17,6 +17,7 @@ import io.netty.channel.ChannelInitializer;
 import java.net.InetSocketAddress;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +41,7 @@ final class Relay {
     private final Hello.Client hello;
     private final HostPort address;
     private final RelayedCaller caller;
+    private final LongConsumer memory;
     private final boolean usesTls;
     private final Set<InetSocketAddress> tried = new HashSet<>();
     private @Nullable Channel toMember;
@@ -51,7 +53,9 @@ final class Relay {
             ChannelHandlerContext toClient,
             Hello.Client hello,
             HostPort address,
-            RelayedCaller caller) {
+            RelayedCaller caller,
+            LongConsumer memory) {
+        this.memory = memory;
         this.shared = shared;
         this.client = client;
         this.toClient = toClient;
@@ -131,7 +135,7 @@ final class Relay {
             if (problem != null) {
                 giveUp(context, problem);
             } else {
-                send(context, Frame.HELLO, HelloCodec.encode(hello.forMember(0)));
+                send(context, Frame.HELLO, HelloCodec.encode(hello.asRelayed()));
             }
         }
 
@@ -168,7 +172,7 @@ final class Relay {
             }
             isPiped = true;
             RelayPipe pipe =
-                    new RelayPipe(toClient.channel(), channel, shared.options().pingInterval());
+                    new RelayPipe(toClient.channel(), channel, shared.options().pingInterval(), memory);
             client.replaceHandler(toClient.channel(), pipe.clientEnd());
             replaceHandler(channel, pipe.memberEnd());
         }

@@ -1,5 +1,7 @@
 package dev.multipaxos.transport.netty.server;
 
+import dev.multipaxos.transport.netty.io.WriteQueue;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
@@ -10,6 +12,7 @@ import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,9 +30,12 @@ final class RelayPipe {
 
     private final Channel client;
     private final Channel member;
+    private final LongConsumer memory;
     private int idleIntervals;
 
-    RelayPipe(Channel client, Channel member, Duration pingInterval) {
+    /** Creates a pipe that reports each change in the size of its buffers to {@code memory}. */
+    RelayPipe(Channel client, Channel member, Duration pingInterval, LongConsumer memory) {
+        this.memory = memory;
         this.client = client;
         this.member = member;
         long millis = pingInterval.toMillis();
@@ -69,7 +75,7 @@ final class RelayPipe {
                 return;
             }
             idleIntervals = 0;
-            other.writeAndFlush(bytes).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
+            WriteQueue.write(other, (ByteBuf) bytes, memory).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
             if (other.isActive() && !other.isWritable()) {
                 context.channel().config().setAutoRead(false);
             }

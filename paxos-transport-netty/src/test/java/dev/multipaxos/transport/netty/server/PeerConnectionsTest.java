@@ -49,7 +49,8 @@ class PeerConnectionsTest implements Transport.Receiver {
             PEER,
             MemoryNetwork.address(PEER),
             1 << 20,
-            () -> isPeerAlive ? ++activity : activity);
+            () -> isPeerAlive ? ++activity : activity,
+            () -> {});
 
     @AfterEach
     void close() {

@@ -26,7 +26,7 @@ class RelayPipeTest {
     void requests_keep_their_sessions_sequence_numbers_and_order_while_the_member_is_congested() {
         EmbeddedChannel client = new EmbeddedChannel();
         EmbeddedChannel member = new EmbeddedChannel();
-        RelayPipe pipe = new RelayPipe(client, member, Duration.ofDays(1));
+        RelayPipe pipe = new RelayPipe(client, member, Duration.ofDays(1), bytes -> {});
         client.pipeline().addLast(pipe.clientEnd());
         member.pipeline().addLast(pipe.memberEnd());
         List<byte[]> sent = new ArrayList<>();

@@ -92,7 +92,7 @@ public final class ConnectionAttempt implements ServerConnection.Listener {
     }
 
     /** Ends the attempt and closes its connection. */
-    void cancel() {
+    public void cancel() {
         ended = true;
         if (connection != null) {
             connection.disconnect();
@@ -155,6 +155,11 @@ public final class ConnectionAttempt implements ServerConnection.Listener {
         return connection != null && connection.isRelayed();
     }
 
+    /** {@return whether something has accepted the TCP connection} */
+    boolean isAccepted() {
+        return connection != null && connection.channel().isActive();
+    }
+
     /** {@return whether a relay has reported that the requested member does not respond} */
     boolean isMemberUnreachable() {
         return isRelayed() && errorCode() == ErrorCode.MEMBER_UNREACHABLE;
@@ -171,7 +176,15 @@ public final class ConnectionAttempt implements ServerConnection.Listener {
     }
 
     @Override
+    public boolean operates() {
+        return link.operates();
+    }
+
+    @Override
     public void onAdmitted(ServerConnection admitted, Hello.Member theirs) {
+        if (!isRelayed() && server.toString().equalsIgnoreCase(theirs.address())) {
+            dialer.onMemberReached(server, address(), admitted.channel());
+        }
         hello = theirs;
         handshakeNanos = dialer.nanoTime() - startNanos;
         dialer.reachability().onResponse(server, address());

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Connects to a {@link Target}. The target's own address gets a head start. If that address fails or stays silent, the
  * race asks the members at other addresses to relay the connection, one after another, as in RFC 8305. The first
- * complete handshake wins. Owned by one event loop.
+ * complete handshake wins. If the target has no room for another client, the other members are asked in turn. Owned by one event loop.
  */
 public final class ConnectionRace implements ConnectionAttempt.Owner {
     /** How often a relay's address is asked again, in case it is a load balancer that picks a better member. */
@@ -38,6 +38,9 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
     private int repeats;
     private String relayError = "";
     private boolean isRelayFull;
+    private boolean isTargetFull;
+    private boolean hasWaitedForHandshake;
+    private @Nullable ConnectionAttempt anyMember; // accepts the member at a relay's address instead of the target
     private boolean isDone;
 
     /** Creates a race. {@code turn} selects among several addresses of a name. */
@@ -61,6 +64,10 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
         direct.start(turn);
     }
 
+    public HostPort address() {
+        return target.address();
+    }
+
     /** Ends the race without a result. */
     public void cancel() {
         isDone = true;
@@ -77,7 +84,7 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
 
     private void tryNextAfter(long nanos) {
         cancelTimer();
-        if (!alternatives.isEmpty() || (hasTriedOthers && mayRepeat())) {
+        if (!alternatives.isEmpty() || hasTriedOthers) {
             timer = dialer.loop().schedule(this::onTimer, nanos, TimeUnit.NANOSECONDS);
         }
     }
@@ -86,13 +93,24 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
         if (isDone) {
             return;
         }
+        if (isTargetBusy()) {
+            hasWaitedForHandshake = true;
+            tryNextAfter(Math.max(0, dialer.retryNanos() - Dialer.HEAD_START_NANOS));
+            return;
+        }
         ConnectionAttempt waiting = running.stream()
                 .filter(ConnectionAttempt::isRelayed)
                 .findFirst()
                 .orElse(null);
         if (waiting != null) {
             // The member is probably down, unless the client depends on relays and this relay is partitioned from it.
-            if (mayRepeat()) {
+            if (!target.isExact() && reachability.reachesMembers()) {
+                if (anyMember == null) {
+                    anyMember = new ConnectionAttempt(dialer, waiting.server(), 0, link, this);
+                    running.add(anyMember);
+                    anyMember.start(waiting.address());
+                }
+            } else if (mayRepeat()) {
                 repeats++;
                 tryGateway(alternatives.isEmpty() ? waiting.server() : alternatives.remove());
             }
@@ -103,8 +121,20 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
         }
     }
 
+    /**
+     * {@return whether the target deserves the time of a slow response before other members are asked} A busy member
+     * accepts the TCP connection long before it responds, and relayed connections would only add to its load.
+     */
+    private boolean isTargetBusy() {
+        return !hasWaitedForHandshake
+                && !hasTriedOthers
+                && direct.isAccepted()
+                && reachability.reachesMembers()
+                && !reachability.wasBypassed(target.address());
+    }
+
     private boolean mayRepeat() {
-        return !hasResponded && repeats < REPEATS_MAX;
+        return !hasResponded && !isTargetFull && repeats < REPEATS_MAX;
     }
 
     private void tryNext() {
@@ -130,13 +160,13 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
             attempt.cancel(); // The next race knows that the address works.
             return;
         }
-        boolean isOther = attempt != direct && target.member() != 0;
+        boolean isOther = attempt != direct && attempt != anyMember && target.member() != 0;
         if (isOther && attempt.hello().from() != target.member()) {
             attempt.cancel();
             onEnded(attempt, "its library version cannot relay connections");
             return;
         }
-        if (isOther) {
+        if (isOther && !isTargetFull) {
             reachability.onBypassed(target.address());
         }
         running.remove(attempt);
@@ -156,7 +186,11 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
         if (isDone) {
             return;
         }
-        if (attempt != direct && running.contains(direct) && !hasResponded) {
+        if (attempt == direct && target.isExact() && attempt.errorCode() == ErrorCode.TOO_MANY_CLIENTS) {
+            isTargetFull = true;
+            alternatives.clear();
+            alternatives.addAll(link.onTargetFull(target.address()));
+        } else if (attempt != direct && running.contains(direct) && !hasResponded) {
             // A load balancer may have picked a member that is down.
             alternatives.add(attempt.server());
             tryNextAfter(Dialer.HEAD_START_NANOS);
@@ -170,11 +204,11 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
             relayError = "; through " + attempt.server() + ": " + error;
             isRelayFull = attempt.errorCode() == ErrorCode.TOO_MANY_CLIENTS;
         }
-        if (attempt == direct && isRelayPromising()) {
+        if (isTargetFull ? !alternatives.isEmpty() : attempt == direct && isRelayPromising()) {
             tryNext();
         } else if (running.isEmpty()) {
             fail(direct.error());
-        } else if (attempt != direct && attempt.isMemberUnreachable() && !hasResponded) {
+        } else if (attempt != direct && attempt.isMemberUnreachable() && !hasResponded && anyMember == null) {
             boolean isSilent = running.contains(direct);
             if (isSilent) {
                 reachability.onFailure(target.address());

@@ -3,6 +3,7 @@ package dev.multipaxos.transport.netty.client.connect;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.wire.ErrorCode;
 import io.netty.channel.Channel;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The client's link for which connections are opened. All methods are called on its event loop. */
@@ -23,8 +24,19 @@ public interface ConnectionUser {
     /** Records an error of a server, and logs it unless it is a repetition. */
     void onProblem(HostPort address, ErrorCode code, String what, @Nullable Channel channel);
 
-    /** Reports that a server whose connection broke has responded to a new handshake. */
-    void onRecovered(HostPort address);
+    /** {@return whether the client has a pending membership call, and may thus use the reserve for operators} */
+    default boolean operates() {
+        return false;
+    }
+
+    /**
+     * Reports that the only member that will do has no room for another client.
+     *
+     * @return the addresses of the other members, which are asked to relay the connection; empty to give up
+     */
+    default List<HostPort> onTargetFull(HostPort address) {
+        return List.of();
+    }
 
     /** {@return whether a call other than a watch awaits its response on the current connection} */
     boolean awaitsResponse();

@@ -64,6 +64,12 @@ public class Dialer {
         resolver.resolve(server, attempt, loop, (address, failure) -> resolved.accept(address));
     }
 
+    /** Records a connection to a member at the address that the member itself announces. */
+    void onMemberReached(HostPort member, InetSocketAddress resolved, Channel channel) {
+        reachability.onMemberReached();
+        resolver.onConnected(member, resolved, channel);
+    }
+
     public ChannelFuture connect(InetSocketAddress address, Consumer<Channel> initializer) {
         return loops.client(loop, settings.connectDeadline(), new ChannelInitializer<Channel>() {
                     @Override

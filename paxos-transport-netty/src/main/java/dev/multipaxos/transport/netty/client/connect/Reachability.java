@@ -32,6 +32,8 @@ public final class Reachability {
     /** The addresses at which a member has responded. The most promising one comes first. */
     private final ArrayDeque<HostPort> gateways = new ArrayDeque<>();
 
+    private boolean reachesMembers;
+
     private History history(HostPort address) {
         if (histories.size() >= ADDRESSES_MAX && !histories.containsKey(address)) {
             HostPort oldest = histories.keySet().iterator().next();
@@ -50,6 +52,15 @@ public final class Reachability {
         history.resolved = resolved;
         gateways.remove(address);
         gateways.addFirst(address);
+    }
+
+    void onMemberReached() {
+        reachesMembers = true;
+    }
+
+    /** {@return whether the client has reached any member at the address that the member announces} */
+    boolean reachesMembers() {
+        return reachesMembers;
     }
 
     /** Records that no member has responded at an address. */
@@ -85,7 +96,7 @@ public final class Reachability {
         return history(address).failures % THOROUGH_EVERY == THOROUGH_EVERY - 1;
     }
 
-    /** {@return the IP address that worked last, or null} It spares a lookup, which may queue up after slow ones. */
+    /** {@return the IP address that worked last, or null} It spares a lookup, which may be slow. */
     @Nullable
     InetSocketAddress resolved(HostPort address) {
         return history(address).resolved;

@@ -36,6 +36,11 @@ public final class ServerConnection extends Connection {
             return null;
         }
 
+        /** See {@link ConnectionUser#operates}. */
+        default boolean operates() {
+            return false;
+        }
+
         void onAdmitted(ServerConnection connection, Hello.Member member);
 
         void onMessage(ClientMessage message);
@@ -117,9 +122,10 @@ public final class ServerConnection extends Connection {
             refuse(context, stranger);
             return;
         }
-        Hello hello = new Hello.Client(Hello.PROTOCOL_VERSION, listener.cluster(), settings.group())
+        Hello.Client hello = new Hello.Client(Hello.PROTOCOL_VERSION, listener.cluster(), settings.group())
                 .forMember(requestedMember);
-        context.writeAndFlush(Frame.encode(context.alloc(), Frame.HELLO, HelloCodec.encode(hello)));
+        Bytes encoded = HelloCodec.encode(listener.operates() ? hello.operating() : hello);
+        context.writeAndFlush(Frame.encode(context.alloc(), Frame.HELLO, encoded));
     }
 
     @Override

@@ -58,6 +58,9 @@ final class CatalogLocator implements Locator, Route {
     private long locateRequest;
     private int tried;
 
+    /** The leader according to the last refusal or announcement; 0 after a successful response. */
+    private int reportedLeader;
+
     /** The id of the locate request that asks a silent host whether it still leads; 0 if there is none. */
     private long probeRequest;
 
@@ -285,10 +288,15 @@ final class CatalogLocator implements Locator, Route {
         } else if (from == host || host == 0) {
             calls.onLost();
         }
-        if (from != host) {
+        int leader = Placement.hostOf(notLeader.leader());
+        boolean isWaiting = from == host || (host == 0 && !hosts.isEmpty());
+        if (notLeader.id() == 0 && isWaiting && cluster.connected().contains(leader)) {
+            switchToAnnounced(leader);
+            return;
+        } else if (from != host) {
             return;
         }
-        int leader = Placement.hostOf(notLeader.leader());
+        reportedLeader = leader;
         if (leader == 0 || leader == from) {
             tryAnotherHost("host " + from + " knows no leader");
         } else if (!cluster.connected().contains(leader)) {
@@ -300,6 +308,21 @@ final class CatalogLocator implements Locator, Route {
                 tried = leader;
             }
         }
+    }
+
+    /** Ends the search for the leader and its backoff, because a host has announced the outcome of an election. */
+    private void switchToAnnounced(int leader) {
+        endLocate();
+        host = leader;
+        tried = leader;
+        reportedLeader = leader;
+        notBeforeNanos = connector.nanoTime();
+        calls.restartWait();
+    }
+
+    /** {@return whether the calls for the leader cannot be sent without a connection to a host} */
+    boolean needs(int other) {
+        return other != 0 && (reportedLeader == other || hosts.equals(List.of(other)));
     }
 
     /** {@return whether a call other than a watch may be waiting for a response from a host} */
@@ -349,6 +372,7 @@ final class CatalogLocator implements Locator, Route {
     public void progress() {
         failures = 0;
         timeouts = 0;
+        reportedLeader = 0;
         stopped.clear();
     }
 

@@ -263,6 +263,18 @@ public final class HostCluster implements ClientRuntime.Cluster {
         }
 
         @Override
+        public void onNoRoom() {
+            for (CatalogLocator group : byName.values()) {
+                if (connected.isEmpty() || group.needs(host)) {
+                    group.calls().failWithoutRoom(link.lastError());
+                }
+                if (connected.isEmpty()) {
+                    group.calls().failNearestWithoutRoom(link.lastError());
+                }
+            }
+        }
+
+        @Override
         public boolean awaitsResponse() {
             return byId.values().stream().anyMatch(group -> group.awaitsResponseFrom(host));
         }

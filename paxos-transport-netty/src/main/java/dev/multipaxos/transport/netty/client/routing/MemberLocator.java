@@ -32,13 +32,6 @@ import org.slf4j.LoggerFactory;
 public final class MemberLocator implements Locator, ClientRuntime.Cluster {
     private static final Logger LOG = LoggerFactory.getLogger(MemberLocator.class);
 
-    /**
-     * If a member refuses calls and cannot name a leader, the client switches to another member after this many
-     * refusals. With the backoff after each refusal, that takes about one second. Leaving sooner would not help,
-     * because the connected member announces the leader as soon as it knows the leader.
-     */
-    private static final int REFUSALS_IN_PLACE_MAX = 6;
-
     private final Connector connector;
     private final ClientRuntime runtime;
     private final ServerLink leader;
@@ -181,6 +174,10 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
 
     @Override
     public void onLeaderTimeout(long silentNanos) {
+        if (leader.isMoving()) { // The link has sent nothing, and the next connection has its own timeout.
+            calls.restartWait();
+            return;
+        }
         leader.servers().timedOut();
         leader.failed("it has not responded for " + TimeUnit.NANOSECONDS.toMillis(silentNanos) + " ms");
     }
@@ -256,6 +253,16 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
         }
 
         @Override
+        public boolean operates() {
+            return !membershipCalls.isEmpty();
+        }
+
+        @Override
+        public void onNoRoom() {
+            calls.failWithoutRoom(leader.lastError());
+        }
+
+        @Override
         public boolean awaitsResponse() {
             return calls.awaitsLeader();
         }
@@ -294,9 +301,7 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
                     || (stale.leader() == 0 && stale.members().contains(stale.node()))) {
                 return;
             }
-            if (hint != null && leader.servers().prefer(hint)) {
-                leader.leave("node " + stale.leader() + " is now the leader");
-            } else {
+            if (hint == null || !leader.moveTo(hint, "node " + stale.leader() + " is now the leader")) {
                 leader.failed("it is still catching up, and may not know the current members");
             }
         }
@@ -317,13 +322,13 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
                 }
             }
             HostPort hint = notLeader.leader() == leader.node() ? null : members.get(notLeader.leader());
-            if (hint != null && leader.servers().prefer(hint)) {
-                leader.leave("node " + notLeader.leader() + " is now the leader");
+            calls.restartWait();
+            if (hint != null && leader.moveTo(hint, "node " + notLeader.leader() + " is now the leader")) {
+                return;
             } else if (notLeader.id() == 0 && notLeader.leader() == leader.node()) {
                 leader.resume();
-            } else if ((notLeader.id() != 0 || !membershipCalls.isEmpty())
-                    && leader.servers().failures() >= REFUSALS_IN_PLACE_MAX) {
-                leader.leave("it knows no leader");
+            } else if (notLeader.id() != 0 || !membershipCalls.isEmpty()) {
+                leader.pauseOrMoveOn("it knows no leader");
             } else {
                 leader.pause();
             }
@@ -350,6 +355,11 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
         @Override
         public ParkedConnections parked() {
             return parked;
+        }
+
+        @Override
+        public void onNoRoom() {
+            calls.failNearestWithoutRoom(nearest.lastError());
         }
 
         @Override

@@ -159,9 +159,6 @@ class ConnectionRaceTest implements ConnectionUser {
     public void onProblem(HostPort address, ErrorCode code, String what, @Nullable Channel channel) {}
 
     @Override
-    public void onRecovered(HostPort address) {}
-
-    @Override
     public boolean awaitsResponse() {
         return false;
     }
