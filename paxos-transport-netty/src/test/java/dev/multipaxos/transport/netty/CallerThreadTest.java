@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty;
 
+import io.netty.util.internal.InternalThreadLocalMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Codec;
@@ -41,10 +42,7 @@ class CallerThreadTest {
                             .join();
                 }
             }
-            // The module does not export this class, but the tests run on the class path too.
-            return Class.forName("io.netty.util.internal.InternalThreadLocalMap")
-                    .getMethod("getIfSet")
-                    .invoke(null);
+            return InternalThreadLocalMap.getIfSet();
         });
         new Thread(use).start();
 

@@ -1,5 +1,11 @@
 package dev.multipaxos.testkit;
 
+import dev.multipaxos.Limits;
+import java.lang.management.ManagementFactory;
+import javax.management.JMException;
+import javax.management.ObjectName;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import static dev.multipaxos.fixtures.Cluster.LONG;
 import static dev.multipaxos.fixtures.Cluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -52,6 +58,17 @@ class ClientLimitTest {
     }
 
     @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "the limit is read from /proc")
+    void the_default_limit_is_three_quarters_of_the_descriptors_up_to_the_size_of_the_session_table()
+            throws JMException {
+        long descriptors = (Long) ManagementFactory.getPlatformMBeanServer()
+                .getAttribute(new ObjectName(ManagementFactory.OPERATING_SYSTEM_MXBEAN_NAME), "MaxFileDescriptorCount");
+
+        assertThat((long) NettyOptions.defaults().clientConnectionsMax())
+                .isEqualTo(Math.min(descriptors / 4 * 3, Limits.SESSIONS_MAX));
+    }
+
+    @Test
     void the_clients_of_all_members_write_and_a_further_one_fails_but_repair_still_works() throws IOException {
         cluster.customizer = (id, builder) -> {
             transports.put(id, NettyTransport.tcp(NettyOptions.defaults().withClientConnectionsMax(LIMIT)));
@@ -75,7 +92,7 @@ class ClientLimitTest {
 
         await(() -> cluster.node(1).checkStopSafety(LONG).join().isSafe());
         try (Operator operator = Operator.start(NettyTransport.tcp())) {
-            assertThat(operator.listMembers(List.of(cluster.address(1))).responding())
+            assertThat(operator.survey(List.of(cluster.address(1)), member -> true).responding())
                     .hasSize(3);
         }
         cluster.join(4, cluster.address(1), cluster.address(2), cluster.address(3));

@@ -124,6 +124,9 @@ class ConfigurationPageTest {
 
     private static String expected(Class<?> type, String setting, String[] units)
             throws ReflectiveOperationException, IOException {
+        if (setting.equals("withClientConnectionsMax")) { // ClientLimitTest checks the share of the machine's limit.
+            return "3/4 of `ulimit -n`, at most " + Defaults.text(Limits.SESSIONS_MAX, units[0]);
+        }
         List<String> texts = new ArrayList<>();
         for (Object value : values(type, setting)) {
             if (value.equals(Defaults.UNSET)) {
