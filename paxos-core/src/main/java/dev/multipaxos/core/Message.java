@@ -272,7 +272,22 @@ public sealed interface Message {
      *     value without voting for it
      * @param chosen whether the sender knows that the value is chosen
      */
-    record Entry(long slot, Ballot ballot, Value value, boolean chosen) {}
+    record Entry(long slot, Ballot ballot, Value value, boolean chosen) {
+        // A new leader calls this method, and the generated one is slow to link (docs/decisions/0099).
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Entry that
+                    && slot == that.slot
+                    && chosen == that.chosen
+                    && ballot.equals(that.ballot)
+                    && value.equals(that.value);
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(slot, ballot, value, chosen);
+        }
+    }
 
     /**
      * A range of slots whose contents an acceptor has lost. The acceptor might have voted for any value in each of
