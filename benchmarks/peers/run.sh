@@ -5,6 +5,7 @@
 #   ./run.sh [--what=load|sweep|cold|catchup|failover|recovery] [--rounds=3] [--steps=w512,w64,w1,r64] ... VARIANT...
 #   ./run.sh compare [remote|embedded|ideal|options|reads|sizes|distance|failures] [--rounds=3] ...
 #   ./run.sh links [--parts=share80,hung,...] [VARIANT...]
+#   ./run.sh fleet [--clients=30,300,2000] [--idle=10000] [VARIANT...]
 #   ./run.sh publish | soak | report
 #   ./run.sh table RESULTS...
 #   ./run.sh plot RESULTS... DIRECTORY
@@ -70,6 +71,23 @@ case "${1:-}" in
         ./run.sh --what=links --results=target/links.txt --rounds=1 "$@" $systems
         $publish || exit 0
         cp target/links.txt target/links-run.txt published/
+        exec ./run.sh report ;;
+    fleet) shift # measures many clients; a run of all sizes and systems publishes its results
+        systems='paxos etcd'
+        publish=true
+        for argument; do
+            case "$argument" in --rounds=*) ;; --*) publish=false ;; *) systems= publish=false ;; esac
+        done
+        mkdir -p target
+        rm -f target/fleet.txt
+        describe > target/fleet-run.txt
+        ./run.sh --what=fleet --results=target/fleet.txt --rounds=1 "$@" $systems
+        $publish || exit 0
+        if [ ! -s target/fleet.txt ] || grep -q ' aborted=' target/fleet.txt; then
+            echo "a step was aborted, so nothing is published: see target/fleet.txt" >&2
+            exit 1
+        fi
+        cp target/fleet.txt target/fleet-run.txt published/
         exec ./run.sh report ;;
     soak) # counts the elections during 30 minutes of load; other work may run meanwhile
         rm -f target/soak.txt

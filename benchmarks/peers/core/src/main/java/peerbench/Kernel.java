@@ -73,6 +73,16 @@ final class Kernel {
         return busy / TICKS_PER_SECOND;
     }
 
+    /** Returns a TCP counter of this network namespace, such as {@code PassiveOpens}. */
+    static double tcpCounter(String name) {
+        List<List<String>> namesAndValues = read(Path.of("/proc/net/snmp"))
+                .lines()
+                .filter(line -> line.startsWith("Tcp:"))
+                .map(line -> List.of(line.split(" ", -1)))
+                .toList();
+        return Double.parseDouble(namesAndValues.get(1).get(namesAndValues.get(0).indexOf(name)));
+    }
+
     static double cpuSeconds(long pid) {
         Task process = Task.read(Path.of("/proc/" + pid));
         return process == null ? Double.NaN : process.cpuSeconds();

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import peerbench.Rounds.Figure;
 import peerbench.ThreadTimes.Job;
 
@@ -49,7 +50,10 @@ final class Report {
         text = replace(text, "retained", retained());
         text = replace(text, "profile", profile());
         if (Files.exists(directory.resolve("links.txt"))) {
-            text = replace(text, "links", links());
+            text = replace(text, "links", separateRun("links", LinksTable::lines));
+        }
+        if (Files.exists(directory.resolve("fleet.txt"))) {
+            text = replace(text, "fleet", separateRun("fleet", FleetTable::lines));
         }
         Files.writeString(page, text);
 
@@ -159,12 +163,12 @@ final class Report {
         return table.lines();
     }
 
-    private List<String> links() throws IOException {
+    private List<String> separateRun(String name, Function<List<Map<String, String>>, List<String>> table) throws IOException {
         Results results = new Results();
-        results.read(directory.resolve("links.txt"));
-        List<String> lines = new ArrayList<>(Files.readAllLines(directory.resolve("links-run.txt")));
+        results.read(directory.resolve(name + ".txt"));
+        List<String> lines = new ArrayList<>(Files.readAllLines(directory.resolve(name + "-run.txt")));
         lines.add("");
-        lines.addAll(LinksTable.lines(results.rows));
+        lines.addAll(table.apply(results.rows));
         return lines;
     }
 

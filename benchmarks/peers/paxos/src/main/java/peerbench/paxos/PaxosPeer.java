@@ -30,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import peerbench.ApplyCost;
 import peerbench.Client;
 import peerbench.Env;
+import peerbench.Handshake;
 import peerbench.Peer;
 import peerbench.Replica;
 
@@ -172,13 +173,23 @@ public final class PaxosPeer implements Peer {
         if (env.flag("sql", false)) {
             return SqlPeer.connect(env);
         }
-        return env.flag("ranges", false) ? RangesPeer.connect(env) : connectToNodes(env);
+        return env.flag("ranges", false) ? RangesPeer.connect(env) : connectToNodes(env, true);
     }
 
-    private static Client connectToNodes(Env env) {
+    @Override
+    public Client fleetClient(Env env, int index) {
+        return connectToNodes(env, false);
+    }
+
+    @Override
+    public Handshake handshake() {
+        return new PaxosHandshake();
+    }
+
+    private static Client connectToNodes(Env env, boolean isOnlyClient) {
         PaxosClient.Builder<Bytes, Long> builder =
                 PaxosClient.builder(Codec.bytes(), Codec.int64()).servers(env.servers());
-        if (!env.hasLinks()) { // The links measurement keeps the client's default limits.
+        if (isOnlyClient && !env.hasLinks()) { // A fleet and the links measurement keep the client's default limits.
             builder.inFlight(CLIENT_CALLS, CLIENT_BYTES);
         }
         if (env.flag("tls", false)) {
@@ -186,7 +197,7 @@ public final class PaxosPeer implements Peer {
         }
         PaxosClient<Bytes, Long> client = builder.start();
         Freshness freshness = freshness(env);
-        if (!env.hasEntryPoint()) {
+        if (isOnlyClient && !env.hasEntryPoint()) {
             client.propose(Bytes.utf8("first"), Duration.ofMinutes(2)).join(); // Wait until the cluster has started.
         }
         return new Client() {
