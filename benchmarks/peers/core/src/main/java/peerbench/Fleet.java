@@ -69,8 +69,8 @@ final class Fleet extends Measurement {
     private void measureClients(Cluster cluster, int size, Map<String, String> row) throws Exception {
         long term = cluster.term();
         double bytes = liveBytes(cluster);
-        double connected = number(ask(cluster, "connect " + size), "served");
-        put(row, "memorykib", (liveBytes(cluster) - bytes) / 1024 / connected);
+        row.putAll(ask(cluster, "connect " + size));
+        put(row, "memorykib", (liveBytes(cluster) - bytes) / 1024 / number(row, "served"));
 
         double intervalSeconds = Math.max(1, size / settings.number("rate", 1_000));
         put(row, "intervalseconds", intervalSeconds);

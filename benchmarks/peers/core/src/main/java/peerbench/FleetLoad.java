@@ -9,8 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
@@ -34,14 +33,20 @@ final class FleetLoad {
     private final List<Client> clients = new ArrayList<>();
     private final Queue<Call> calls = new ConcurrentLinkedQueue<>();
     private final AtomicInteger outstanding = new AtomicInteger();
-    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+    private final ScheduledThreadPoolExecutor timer =
+            new ScheduledThreadPoolExecutor(1, task -> new Thread(task, "load"));
     private AtomicLongArray lastServedNanos; // For each client, the start of its latest successful write, or 0.
     private IdleConnections idle;
     private volatile String lastFailure = "none";
 
+    @SuppressWarnings("ThreadPriorityCheck") // The JVM's flags map the priority to a nice value.
     FleetLoad(Peer peer, Env env) {
         this.peer = peer;
         this.env = env;
+        // These two threads must keep their schedule while thousands of the clients' threads are busy.
+        Thread.currentThread().setPriority(Thread.MAX_PRIORITY);
+        timer.prestartCoreThread();
+        Thread.currentThread().getThreadGroup().setMaxPriority(Thread.NORM_PRIORITY); // This limits only new threads.
     }
 
     /** Executes a command of the form {@code fleet NAME ARGUMENT...}. */
@@ -70,13 +75,19 @@ final class FleetLoad {
     /** Starts the clients, lets each one write once, and waits for the results. */
     private String connect(int count) throws Exception {
         lastServedNanos = new AtomicLongArray(count);
+        long began = System.nanoTime();
         for (int index = 0; index < count; index++) {
             clients.add(peer.fleetClient(env, index));
-            write(index);
             NANOSECONDS.sleep(CONNECT_GAP_NANOS);
         }
+        double startSeconds = LinkLoad.secondsSince(began);
+        began = System.nanoTime();
+        for (int index = 0; index < count; index++) {
+            NANOSECONDS.sleep(began + index * CONNECT_GAP_NANOS - System.nanoTime());
+            write(index);
+        }
         await(() -> outstanding.get() == 0, DRAIN_SECONDS);
-        return "served=" + servedSince(1) + " failure=" + lastFailure;
+        return format("startseconds=%.1f served=%d failure=%s", startSeconds, servedSince(1), lastFailure);
     }
 
     /** Each client gets a random phase within its own part of the interval, so that chance creates no long pause. */

@@ -54,12 +54,15 @@ final class IdleConnections {
 
     private void ping() {
         byte[] ping = handshake.ping();
-        for (SocketChannel channel : admitted) {
-            try {
-                channel.write(ByteBuffer.wrap(ping));
-            } catch (IOException closed) {
-                admitted.remove(channel);
-            }
+        admitted.removeIf(channel -> !trySend(channel, ping));
+    }
+
+    private static boolean trySend(SocketChannel channel, byte[] bytes) {
+        try {
+            channel.write(ByteBuffer.wrap(bytes));
+            return true;
+        } catch (IOException closed) {
+            return false;
         }
     }
 

@@ -80,7 +80,8 @@ final class Kernel {
                 .filter(line -> line.startsWith("Tcp:"))
                 .map(line -> List.of(line.split(" ", -1)))
                 .toList();
-        return Double.parseDouble(namesAndValues.get(1).get(namesAndValues.get(0).indexOf(name)));
+        return Double.parseDouble(
+                namesAndValues.get(1).get(namesAndValues.get(0).indexOf(name)));
     }
 
     static double cpuSeconds(long pid) {

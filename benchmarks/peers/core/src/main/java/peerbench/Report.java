@@ -163,7 +163,8 @@ final class Report {
         return table.lines();
     }
 
-    private List<String> separateRun(String name, Function<List<Map<String, String>>, List<String>> table) throws IOException {
+    private List<String> separateRun(String name, Function<List<Map<String, String>>, List<String>> table)
+            throws IOException {
         Results results = new Results();
         results.read(directory.resolve(name + ".txt"));
         List<String> lines = new ArrayList<>(Files.readAllLines(directory.resolve(name + "-run.txt")));

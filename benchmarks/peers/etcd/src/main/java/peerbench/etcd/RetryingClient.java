@@ -48,14 +48,19 @@ final class RetryingClient implements Client {
 
     @Override
     public void write(byte[] command, Done done) {
-        PutRequest put = PutRequest.newBuilder().setKey(key).setValue(ByteString.copyFrom(command)).build();
+        PutRequest put = PutRequest.newBuilder()
+                .setKey(key)
+                .setValue(ByteString.copyFrom(command))
+                .build();
         attempt(put, Deadline.after(DEADLINE_MILLIS, MILLISECONDS), done);
     }
 
     private void attempt(PutRequest put, Deadline deadline, Done done) {
+        // Later attempts wait longer, so that the retries do not overload a cluster that is merely slow.
+        long attemptMillis = Math.max(ATTEMPT_MILLIS, DEADLINE_MILLIS - deadline.timeRemaining(MILLISECONDS));
         KVGrpc.newStub(channel)
                 .withWaitForReady()
-                .withDeadline(deadline.minimum(Deadline.after(ATTEMPT_MILLIS, MILLISECONDS)))
+                .withDeadline(deadline.minimum(Deadline.after(attemptMillis, MILLISECONDS)))
                 .put(put, new StreamObserver<>() {
                     @Override
                     public void onNext(PutResponse response) {}
