@@ -1,13 +1,13 @@
 #!/bin/sh
 # Measures all published figures at the current commit. See "Publishing figures" in README.md.
-#   ./publish.sh [peers] [links] [sql] [groups] [ranges]
+#   ./publish.sh [peers] [links] [fleet] [sql] [groups] [ranges]
 set -eu
 cd "$(dirname "$0")"
-[ $# -gt 0 ] || set -- peers links sql groups ranges
+[ $# -gt 0 ] || set -- peers links fleet sql groups ranges
 for part; do
     case $part in
-        peers | links | sql | groups | ranges) ;;
-        *) echo "there is no part $part: use peers, links, sql, groups or ranges" >&2; exit 2 ;;
+        peers | links | fleet | sql | groups | ranges) ;;
+        *) echo "there is no part $part: use peers, links, fleet, sql, groups or ranges" >&2; exit 2 ;;
     esac
 done
 if [ -n "$(git status --porcelain -- .. ':!../docs' ':!../*.md' ':!*/published/*')" ]; then
@@ -30,6 +30,7 @@ for part; do
     case $part in
         peers) peers/run.sh publish ;;
         links) peers/run.sh links ;;
+        fleet) peers/run.sh fleet ;;
         sql) measure sql transfers compare ;;
         groups)
             once='run --rounds=1 --measure=10 --patience=300'
