@@ -444,10 +444,6 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
                 if (healed.size() < nodes.size()) { // The warning about a member that is lost for good stays true.
                     leakCheck.exempt("runtime.monitoring.HealthLog.reported");
                 }
-                if (swarm.has(Fault.FOREIGN_JOINER)) {
-                    // The joiner's library may be too old for the cluster. A member remembers that it has logged this.
-                    leakCheck.exempt("runtime.group.PeerMessageDispatcher.complained");
-                }
             }
             check(leakCheck.areNone(), () -> "no leaks: " + node + " has fields that are " + leakCheck);
         }

@@ -49,7 +49,7 @@ public final class ClientRuntime {
         void close();
     }
 
-    private static final long TIMEOUT_CHECK_MILLIS = 20;
+    private static final long TIMEOUT_CHECK_NANOS = 20_000_000;
     private static final long WATCH_CHECK_NANOS = 200_000_000;
 
     private final Connector connector;
@@ -84,7 +84,8 @@ public final class ClientRuntime {
     private int depth;
 
     private long watchCheckNanos;
-    private boolean checkScheduled;
+    private @Nullable Future<?> timeoutCheck;
+    private boolean isCheckForWatches; // whether that check was scheduled while only watches were pending
     private boolean closed;
 
     public ClientRuntime(
@@ -243,15 +244,24 @@ public final class ClientRuntime {
     }
 
     private void scheduleTimeoutCheck() {
-        if (!checkScheduled && !closed && !(busy.isEmpty() && watching.isEmpty())) {
-            checkScheduled = true;
-            connector.loop().schedule(() -> runTask(this::checkTimeouts), TIMEOUT_CHECK_MILLIS, TimeUnit.MILLISECONDS);
+        if (closed || (busy.isEmpty() && watching.isEmpty())) {
+            return;
+        }
+        boolean isForWatches = busy.isEmpty();
+        if (timeoutCheck != null && isCheckForWatches && !isForWatches) {
+            timeoutCheck.cancel(false);
+            timeoutCheck = null;
+        }
+        if (timeoutCheck == null) {
+            isCheckForWatches = isForWatches;
+            long nanos = isForWatches ? WATCH_CHECK_NANOS : TIMEOUT_CHECK_NANOS;
+            timeoutCheck = connector.loop().schedule(() -> runTask(this::checkTimeouts), nanos, TimeUnit.NANOSECONDS);
         }
     }
 
     /** A single timer for all calls. It fails expired calls, and retries calls that got no response. */
     private void checkTimeouts() {
-        checkScheduled = false;
+        timeoutCheck = null;
         long now = connector.nanoTime();
         if (now - watchCheckNanos >= WATCH_CHECK_NANOS) {
             watchCheckNanos = now;

@@ -3,7 +3,6 @@ package dev.multipaxos.transport.netty.client;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.transport.netty.client.connect.ClientSettings;
 import dev.multipaxos.transport.netty.io.EventLoops;
-import dev.multipaxos.transport.netty.io.OwnThread;
 import dev.multipaxos.transport.netty.io.Resolver;
 import dev.multipaxos.transport.netty.tls.Certificates;
 import java.time.Duration;
@@ -47,8 +46,7 @@ public final class ClientThread {
     /** Starts a client, which connects in the background. */
     public ClientThread(ClientSettings settings, BiFunction<Connector, ClientRuntime, ClientRuntime.Cluster> cluster) {
         this.settings = settings;
-        loops = OwnThread.call(
-                "paxos-client-start", () -> new EventLoops(1, settings.nativeEpoll(), "paxos-client", Level.DEBUG));
+        loops = new EventLoops(1, settings.nativeEpoll(), "paxos-client", Level.DEBUG);
         budget = new ClientRequestBudget(settings.callsMax(), settings.bytesMax());
         callbacks = new Callbacks(loops.next(), this::hasPending, () -> endInPlaceOfLoop(false));
         router = new CallRouter(new Connector(settings, loops, callbacks.loop(), resolver), callbacks, cluster);
