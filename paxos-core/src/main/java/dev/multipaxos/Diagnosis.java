@@ -4,6 +4,7 @@ import dev.multipaxos.NodeHealth.Problem;
 import dev.multipaxos.NodeHealth.Reason;
 import dev.multipaxos.runtime.membership.FaultTolerance;
 import dev.multipaxos.runtime.store.LostData;
+import dev.multipaxos.spi.ClientConnections;
 import dev.multipaxos.spi.DiskSpace;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,6 +42,9 @@ final class Diagnosis {
     /** A node counts as busy when its pending requests or its memory use reach this percentage of their limit. */
     private static final int BUSY_PERCENT = 90;
 
+    /** Health warns when the connected clients reach this percentage of the transport's limit. */
+    private static final int CLIENTS_PERCENT = 90;
+
     private final NodeStatus status;
     private final @Nullable HostStatus host;
     private final String noun;
@@ -70,6 +74,7 @@ final class Diagnosis {
             diagnosis.checkDisk();
             diagnosis.checkApplyProgress();
             diagnosis.checkLoad();
+            diagnosis.checkClientConnections();
             diagnosis.checkSlowdowns();
             if (diagnosis.host != null) {
                 diagnosis.problems.addAll(HostDiagnosis.of(diagnosis.host));
@@ -336,6 +341,18 @@ final class Diagnosis {
                             : "the " + noun + " holds " + load.memoryBytes() + " of at most " + load.memoryBytesMax()
                                     + " bytes in memory",
                     "Reduce the number of concurrent requests; further requests will soon be rejected");
+        }
+    }
+
+    private void checkClientConnections() {
+        ClientConnections clients = status.load().clientConnections();
+        if (clients.limit() > 0 && clients.open() * 100L >= clients.limit() * (long) CLIENTS_PERCENT) {
+            add(
+                    Reason.CLIENTS_NEAR_LIMIT,
+                    clients.open() + " of at most " + clients.limit() + " client connections are open",
+                    "Clients beyond the limit are refused. Close unused clients, or raise"
+                            + " NettyOptions.withClientConnectionsMax and the process's limit on file descriptors"
+                            + " (ulimit -n)");
         }
     }
 }

@@ -123,7 +123,9 @@ public final class NodeHealth {
         /** The journal cannot be trimmed, so it may fill the disk: {@link NodeStatus.Storage#trimObstacle}. */
         JOURNAL_UNTRIMMED(false),
         /** Files were lost or corrupted, and no snapshot has replaced them yet: {@link NodeStatus.Storage#damaged}. */
-        STORAGE_DAMAGED(false);
+        STORAGE_DAMAGED(false),
+        /** Clients use nine tenths of the allowed connections, or more: {@link NodeStatus.Load#clientConnections}. */
+        CLIENTS_NEAR_LIMIT(false);
 
         private final boolean keepsFromWork;
 

@@ -1,6 +1,7 @@
 package dev.multipaxos;
 
 import dev.multipaxos.core.Ballot;
+import dev.multipaxos.spi.ClientConnections;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.wire.PeerText;
 import java.time.Duration;
@@ -206,6 +207,14 @@ public final class NodeStatus extends NodeStatusProperties {
         default List<String> workProblems() {
             return List.of();
         }
+
+        /**
+         * {@return the connected clients and their limit, as the transport reports them} A host reports them in the
+         * status of its catalog.
+         */
+        default ClientConnections clientConnections() {
+            return ClientConnections.NONE;
+        }
     }
 
     /** The node's connections to other members. */
@@ -391,7 +400,8 @@ public final class NodeStatus extends NodeStatusProperties {
                         from.memoryBytesMax,
                         from.sessions,
                         from.framesDropped,
-                        from.workProblems),
+                        from.workProblems,
+                        from.clientConnections),
                 new PeerValues(from.connected, from.roundTrips, from.lags, from.slowdowns),
                 new MemberValues(
                         from.cluster,
@@ -520,6 +530,7 @@ public final class NodeStatus extends NodeStatusProperties {
                 .sessions(load().sessions())
                 .framesDropped(load().framesDropped())
                 .workProblems(load().workProblems())
+                .clientConnections(load().clientConnections())
                 .connected(peers().connected())
                 .roundTrips(peers().roundTrips())
                 .lags(peers().lags())
@@ -768,7 +779,8 @@ public final class NodeStatus extends NodeStatusProperties {
             long memoryBytesMax,
             int sessions,
             long framesDropped,
-            List<String> workProblems)
+            List<String> workProblems,
+            ClientConnections clientConnections)
             implements Load {
         @Override
         public String toString() {

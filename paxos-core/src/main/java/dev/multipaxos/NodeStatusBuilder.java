@@ -1,6 +1,7 @@
 package dev.multipaxos;
 
 import dev.multipaxos.core.Ballot;
+import dev.multipaxos.spi.ClientConnections;
 import dev.multipaxos.spi.DiskSpace;
 import java.time.Duration;
 import java.time.Instant;
@@ -58,6 +59,7 @@ public final class NodeStatusBuilder {
     int sessions;
     long framesDropped;
     List<String> workProblems = List.of();
+    ClientConnections clientConnections = ClientConnections.NONE;
     List<Integer> connected = List.of();
     Map<Integer, Duration> roundTrips = Map.of();
     Map<Integer, Duration> lags = Map.of();
@@ -293,6 +295,12 @@ public final class NodeStatusBuilder {
     /** Sets {@link NodeStatus.Load#sessions}. The default is 0. */
     public NodeStatusBuilder sessions(int sessions) {
         this.sessions = sessions;
+        return this;
+    }
+
+    /** Sets {@link NodeStatus.Load#clientConnections}. The default is {@link ClientConnections#NONE}. */
+    public NodeStatusBuilder clientConnections(ClientConnections clientConnections) {
+        this.clientConnections = Objects.requireNonNull(clientConnections, "clientConnections");
         return this;
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.NodeHealth.Reason;
 import dev.multipaxos.NodeStatus.Role;
+import dev.multipaxos.spi.ClientConnections;
 import dev.multipaxos.spi.DiskSpace;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -148,5 +149,17 @@ class NodeHealthTest {
                         .get(0)
                         .reason())
                 .isEqualTo(Reason.STATE_MACHINE_HANGS);
+    }
+
+    @Test
+    void a_node_warns_from_nine_tenths_of_its_limit_on_client_connections() {
+        assertThat(reasons(follower().clientConnections(new ClientConnections(899, 1000))))
+                .isEmpty();
+        assertThat(reasons(follower().clientConnections(new ClientConnections(900, 1000))))
+                .containsExactly(Reason.CLIENTS_NEAR_LIMIT);
+        assertThat(reasons(follower().clientConnections(new ClientConnections(900, 0))))
+                .isEmpty();
+        assertThat(reasons(follower().clientConnections(new ClientConnections(900, Integer.MAX_VALUE))))
+                .isEmpty();
     }
 }

@@ -580,6 +580,7 @@ public final class GroupRuntime<C, R> {
                 .lags(slow.lags())
                 .slowdowns(slow.slowdowns())
                 .framesDropped(assembly.mailbox().dropped() + assembly.loop().framesRefused())
+                .clientConnections(settings.transport().clientConnections())
                 .port(environment.port())
                 .storageId(identity.storageId())
                 .bootCount(identity.bootCount())

@@ -156,6 +156,7 @@ public final class HealthLog {
         return (reason.isHostOnly() && !reason.keepsFromWork())
                 || SLOWDOWNS.contains(reason)
                 || reason == NodeHealth.Reason.MEMBERS_UNREACHABLE
+                || reason == NodeHealth.Reason.CLIENTS_NEAR_LIMIT
                 || reason == NodeHealth.Reason.WORK_FAILED
                 || reason == NodeHealth.Reason.CURSOR_LAGGING
                 || reason == NodeHealth.Reason.JOURNAL_UNTRIMMED

@@ -19,6 +19,7 @@ import dev.multipaxos.StoreStatus;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.spi.CertificateStatus;
 import dev.multipaxos.spi.CertificateStatus.Certificate;
+import dev.multipaxos.spi.ClientConnections;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.EncryptionStatus;
 import java.time.Duration;
@@ -162,6 +163,11 @@ public final class StatusText {
                 .memoryBytesMax(fields.number("memoryBytesMax", load.memoryBytesMax()))
                 .sessions(fields.integer("sessions", load.sessions()))
                 .framesDropped(fields.number("framesDropped", load.framesDropped()))
+                .clientConnections(new ClientConnections(
+                        fields.integer(
+                                "clientConnections", load.clientConnections().open()),
+                        fields.integer(
+                                "clientConnectionsMax", load.clientConnections().limit())))
                 .version(fields.integer("version", members.version()))
                 .ownVersion(fields.integer("ownVersion", members.ownVersion()))
                 .valueBytes(fields.integer("valueBytes", members.valueBytes()))

@@ -17,6 +17,7 @@ import dev.multipaxos.StoreStatus;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.spi.CertificateStatus;
 import dev.multipaxos.spi.CertificateStatus.Certificate;
+import dev.multipaxos.spi.ClientConnections;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.EncryptionStatus;
 import java.time.Duration;
@@ -61,6 +62,7 @@ class StatusTextFormatTest {
             .memoryBytesMax(28)
             .sessions(29)
             .framesDropped(30)
+            .clientConnections(new ClientConnections(53, 54))
             .version(31)
             .ownVersion(32)
             .valueBytes(33)
@@ -126,6 +128,8 @@ class StatusTextFormatTest {
             memoryBytesMax 28
             sessions 29
             framesDropped 30
+            clientConnections 53
+            clientConnectionsMax 54
             version 31
             ownVersion 32
             valueBytes 33

@@ -13,6 +13,7 @@ import dev.multipaxos.StoreStatus;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.spi.CertificateStatus;
 import dev.multipaxos.spi.CertificateStatus.Certificate;
+import dev.multipaxos.spi.ClientConnections;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.EncryptionStatus;
 import java.lang.reflect.InvocationTargetException;
@@ -64,6 +65,7 @@ class StatusTextTest {
                 case "boolean" -> true;
                 case "Role" -> NodeStatus.Role.CANDIDATE;
                 case "Ballot" -> new Ballot(number, 3);
+                case "ClientConnections" -> new ClientConnections(number, 1000 + number);
                 case "Duration" -> Duration.ofMillis(number);
                 case "Instant" -> Instant.ofEpochMilli(number);
                 case "DiskSpace" -> new DiskSpace(DiskSpace.Level.LOW, number, "the disk of /var/lib is nearly full");
@@ -108,6 +110,7 @@ class StatusTextTest {
         assertThat(read.isLeader()).isTrue();
         assertThat(read.peers().slowdowns()).isEmpty();
         assertThat(read.log().rebuilding()).isFalse();
+        assertThat(read.load().clientConnections()).isEqualTo(ClientConnections.NONE);
         assertThat(read.membership().members()).isEmpty();
         assertThatThrownBy(() -> StatusText.read("nonsense")).hasMessageContaining("nonsense");
     }
