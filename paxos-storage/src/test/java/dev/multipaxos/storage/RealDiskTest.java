@@ -11,6 +11,7 @@ import dev.multipaxos.storage.Fixture.Stored;
 import dev.multipaxos.storage.disk.DiskFile;
 import dev.multipaxos.storage.disk.FileSystemDisk;
 import dev.multipaxos.storage.format.Segment;
+import dev.multipaxos.util.DirectoryLock;
 import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;
@@ -197,9 +198,10 @@ class RealDiskTest {
     @Test
     void another_copy_of_the_library_in_this_process_neither_gets_the_lock_nor_drops_it() throws Exception {
         URL classes = FileSystemDisk.class.getProtectionDomain().getCodeSource().getLocation();
+        URL core = DirectoryLock.class.getProtectionDomain().getCodeSource().getLocation();
         FileStorage first = storage(temp);
         first.open(NODE, FOUNDING);
-        try (URLClassLoader loader = new URLClassLoader(new URL[] {classes}, null)) {
+        try (URLClassLoader loader = new URLClassLoader(new URL[] {classes, core}, null)) {
             Class<?> copy = loader.loadClass(FileSystemDisk.class.getName());
             assertThat(copy).isNotSameAs(FileSystemDisk.class);
             Object disk = copy.getConstructor(Path.class).newInstance(temp);

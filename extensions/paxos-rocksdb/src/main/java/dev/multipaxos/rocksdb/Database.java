@@ -3,6 +3,7 @@ package dev.multipaxos.rocksdb;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.util.Directories;
+import dev.multipaxos.util.DirectoryLock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -43,6 +44,7 @@ final class Database implements AutoCloseable {
 
     private final RocksStore store;
     private final Path path;
+    private final @Nullable DirectoryLock reservation; // null in read-only mode, in which RocksDB takes no lock
     private final DatabaseOptions options;
     private final RocksDB db;
     private final List<ColumnFamilyHandle> handles = new ArrayList<>();
@@ -54,10 +56,11 @@ final class Database implements AutoCloseable {
     private final SpaceReclaimer reclaimer;
     private volatile @Nullable StoreFailedException failure;
 
-    private Database(RocksStore store, Path path, Mode mode, DatabaseOptions options)
+    private Database(RocksStore store, Path path, Mode mode, @Nullable DirectoryLock reservation, DatabaseOptions options)
             throws RocksDBException, IOException {
         this.store = store;
         this.path = path;
+        this.reservation = reservation;
         this.options = options;
         this.isReadOnly = mode == Mode.READ_ONLY;
         List<Bytes> names = familyNames();
@@ -96,13 +99,29 @@ final class Database implements AutoCloseable {
 
     static Database open(RocksStore store, Path path, Mode mode) throws IOException {
         NativeLibrary.load();
-        if (mode != Mode.READ_ONLY) {
-            StorePermissions.restrictDirectory(path);
+        if (mode == Mode.READ_ONLY) {
+            return open(store, path, mode, null);
         }
+        StorePermissions.restrictDirectory(path);
+        // Within a process, RocksDB's lock excludes only the same spelling of the path in the same native library.
+        DirectoryLock reservation = DirectoryLock.reserve(path);
+        if (reservation == null) {
+            throw StoreErrors.inUse(store);
+        }
+        try {
+            return open(store, path, mode, reservation);
+        } catch (IOException | RuntimeException | Error e) {
+            reservation.close();
+            throw e;
+        }
+    }
+
+    private static Database open(RocksStore store, Path path, Mode mode, @Nullable DirectoryLock reservation)
+            throws IOException {
         DatabaseOptions options = new DatabaseOptions(store);
         Database database;
         try {
-            database = new Database(store, path, mode, options);
+            database = new Database(store, path, mode, reservation, options);
         } catch (RocksDBException e) {
             options.close();
             options.guard().checkHealthy(); // To RocksDB, a failed comparison can look like corruption.
@@ -286,6 +305,9 @@ final class Database implements AutoCloseable {
         guard().stopBackgroundWork();
         handles.forEach(ColumnFamilyHandle::close);
         db.close();
+        if (reservation != null) {
+            reservation.release();
+        }
         restrictFiles();
         options.close();
     }

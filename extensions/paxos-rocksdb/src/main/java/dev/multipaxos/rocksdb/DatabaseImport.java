@@ -2,6 +2,7 @@ package dev.multipaxos.rocksdb;
 
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.util.Directories;
+import dev.multipaxos.util.DirectoryLock;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -20,6 +21,7 @@ import org.slf4j.LoggerFactory;
  */
 final class DatabaseImport {
     private static final Logger LOG = LoggerFactory.getLogger(DatabaseImport.class);
+    private static final String OPEN_ELSEWHERE = "it is open in another program, or in this one. Close it first";
     private static final String WRITE_AHEAD_LOG = "[0-9]+\\.log";
 
     private final RocksStore store;
@@ -146,11 +148,15 @@ final class DatabaseImport {
         }
         NativeLibrary.load();
         Path logs = staged.resolve("probe");
-        try (Options probe = new Options().setErrorIfExists(true).setDbLogDir(logs.toString())) {
+        try (DirectoryLock reservation = DirectoryLock.reserve(source);
+                Options probe = new Options().setErrorIfExists(true).setDbLogDir(logs.toString())) {
+            if (reservation == null) {
+                throw refusal(OPEN_ELSEWHERE);
+            }
             RocksDB.open(probe, source.toString()).close();
         } catch (RocksDBException e) {
             if (StoreErrors.isLocked(e)) {
-                throw refusal("it is open in another program, or in this one. Close it first");
+                throw refusal(OPEN_ELSEWHERE);
             }
         }
         Directories.delete(logs);

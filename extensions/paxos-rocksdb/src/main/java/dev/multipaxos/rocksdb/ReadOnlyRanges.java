@@ -49,7 +49,7 @@ record ReadOnlyRanges(ReadOnlyDatabase files, RangeDatabase rows) implements Ran
     @Override
     public void close() {
         rows.close();
-        files.unlock();
+        files.lock().release();
     }
 
     @Override

@@ -8,11 +8,18 @@ import org.rocksdb.Status;
 
 /** Turns RocksDB's errors into messages with a cause and a remedy. */
 final class StoreErrors {
+    private static final String IN_USE =
+            "is in use by another process or node. Stop that one, or give each member its own directory";
+
     private StoreErrors() {}
 
     static StoreFailedException failure(RocksStore store, RocksDBException cause) {
         return new StoreFailedException(
                 store + " " + explain(cause) + ". RocksDB reports: " + cause.getMessage(), cause);
+    }
+
+    static StoreFailedException inUse(RocksStore store) {
+        return new StoreFailedException(store + " " + IN_USE, null);
     }
 
     static Status.Code code(RocksDBException error) {
@@ -72,7 +79,7 @@ final class StoreErrors {
         } else if (isNotWritable(text)) {
             return "is not writable. " + FileErrors.CORRECT_PERMISSIONS;
         } else if (isLocked(error)) {
-            return "is in use by another process or node. Stop that one, or give each member its own directory";
+            return IN_USE;
         } else if (code == Status.Code.NotSupported || text.contains("format_version")) {
             return "uses a feature that this RocksDB version or these options lack. Restart this member with the version and options of the member that wrote the files";
         } else if (isCorruption(error)) {

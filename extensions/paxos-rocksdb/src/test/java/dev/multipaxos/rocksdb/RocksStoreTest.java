@@ -12,6 +12,7 @@ import dev.multipaxos.StoreFactory;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.LockProbe;
 import dev.multipaxos.util.Directories;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -30,6 +31,7 @@ import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -147,6 +149,30 @@ class RocksStoreTest {
         filled(store("a"), 5).close();
         Files.delete(directory.resolve("a/db-0/CURRENT"));
         assertThatThrownBy(new Table(store("a"))::start).hasMessageContaining("is corrupt");
+    }
+
+    @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "creating a symbolic link needs a privilege")
+    void a_recovery_or_import_in_the_same_process_is_refused_and_leaves_the_store_locked() throws IOException {
+        try (Table table = filled(store("a"), 5)) {
+            Path link = Files.createSymbolicLink(directory.resolve("link"), directory.resolve("a"));
+            assertThatThrownBy(() -> RocksRecovery.ranges(link)).hasMessageContaining("is in use");
+            assertThatThrownBy(new Table(store("b").importFrom(link))::start).hasMessageContaining("it is open");
+            assertThat(LockProbe.isLocked(directory.resolve("a/db-0/LOCK"))).isTrue();
+            assertThat(Table.summary(table.state())).startsWith("5:");
+        }
+    }
+
+    @Test
+    void a_store_that_a_recovery_reads_cannot_be_opened_in_the_same_process() throws IOException {
+        filled(store("a"), 5).close();
+        try (var recovery = RocksRecovery.ranges(directory.resolve("a"))) {
+            assertThat(recovery).isNotNull();
+            assertThatThrownBy(new Table(store("a"))::start).hasMessageContaining("is in use");
+            assertThatThrownBy(() -> RocksRecovery.ranges(directory.resolve("a")))
+                    .hasMessageContaining("is in use");
+            assertThat(LockProbe.isLocked(directory.resolve("a/db-0/LOCK"))).isTrue();
+        }
     }
 
     @Test

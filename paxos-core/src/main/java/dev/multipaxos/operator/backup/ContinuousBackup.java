@@ -14,13 +14,12 @@ import dev.multipaxos.operator.remote.AdminClient;
 import dev.multipaxos.operator.remote.ClusterProbe;
 import dev.multipaxos.operator.remote.Waits;
 import dev.multipaxos.util.Backoff;
+import dev.multipaxos.util.DirectoryLock;
+import dev.multipaxos.util.OwnerOnly;
 import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.stored.BackupHeader;
 import dev.multipaxos.wire.stored.LogPart;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -62,9 +61,8 @@ public final class ContinuousBackup {
             boolean waitsAtStart)
             throws IOException {
         BackupDirectory directory = new BackupDirectory(PrivateFiles.createDirectory(place));
-        try (FileChannel lock = PrivateFiles.open(place.resolve("LOCK"));
-                FileLock mine = lock(lock)) {
-            if (mine == null) {
+        try (DirectoryLock lock = DirectoryLock.exclusive(place, "LOCK", OwnerOnly.file(place))) {
+            if (lock == null) {
                 throw new IOException(place + " is in use by another continuous backup");
             }
             ClusterProbe probe = new ClusterProbe(requests.forGroup(null), members);
@@ -86,14 +84,6 @@ public final class ContinuousBackup {
             if (!Thread.currentThread().isInterrupted()) { // An interrupt is the normal way to stop.
                 throw e;
             }
-        }
-    }
-
-    private static @Nullable FileLock lock(FileChannel file) throws IOException {
-        try {
-            return file.tryLock();
-        } catch (OverlappingFileLockException e) { // This process already holds the lock.
-            return null;
         }
     }
 

@@ -1,11 +1,11 @@
 package dev.multipaxos.storage.disk;
 
+import dev.multipaxos.util.DirectoryLock;
 import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystems;
@@ -30,18 +30,6 @@ public final class FileSystemDisk implements Disk {
      * read, so reads must stay small.
      */
     private static final int PIECE_BYTES = 256 * 1024;
-
-    /**
-     * While this process has a directory locked, a system property is set. The property's name is this prefix followed
-     * by the directory's real path. The operating system's lock is not enough, because it excludes only other
-     * processes. That lock is also released when this process closes any channel to the lock file. A second locking
-     * attempt in this process must therefore not even open the lock file. A system property is used instead of a static
-     * field, because two class loaders may have loaded this class.
-     */
-    private static final String LOCKED = "dev.multipaxos.storage.locked:";
-
-    /** Channels that must not be closed or garbage collected while the process runs. See {@link #isTaken}. */
-    private static final List<FileChannel> KEPT = new ArrayList<>();
 
     private final Path directory;
 
@@ -174,82 +162,19 @@ public final class FileSystemDisk implements Disk {
 
     @Override
     public @Nullable Closeable lock(String name) throws IOException {
-        String mark = LOCKED + directory.toRealPath();
-        if (System.getProperties().putIfAbsent(mark, "true") != null) {
-            return null;
-        }
-        FileChannel channel = null;
-        try {
-            channel = FileChannel.open(
-                    directory.resolve(name),
-                    StandardOpenOption.CREATE,
-                    StandardOpenOption.READ,
-                    StandardOpenOption.WRITE);
-            if (isTaken(channel, false)) {
-                channel = null;
-            }
-        } finally {
-            if (channel == null) {
-                System.clearProperty(mark);
-            }
-        }
-        FileChannel held = channel;
-        return held == null ? null : () -> release(mark, held);
-    }
-
-    /**
-     * Tries to lock a file and returns true if it was already locked. If the file was already locked, or if this method
-     * throws, the caller must not use or close the channel afterwards.
-     */
-    private static boolean isTaken(FileChannel channel, boolean shared) throws IOException {
-        boolean done = false;
-        try {
-            done = channel.tryLock(0, Long.MAX_VALUE, shared) != null;
-            return !done;
-        } catch (OverlappingFileLockException e) {
-            // This process already holds the lock, although the system property is not set. Either the property was
-            // removed, or another version of the library acquired the lock. Closing our channel would release that
-            // lock.
-            synchronized (KEPT) {
-                KEPT.add(channel);
-            }
-            done = true;
-            return true;
-        } finally {
-            if (!done) {
-                channel.close();
-            }
-        }
+        return DirectoryLock.exclusive(directory, name);
     }
 
     @Override
     public boolean isLocked(String name) throws IOException {
-        if (System.getProperty(LOCKED + directory.toRealPath()) != null) {
-            return true;
+        try (DirectoryLock lock = DirectoryLock.forReading(directory, name)) {
+            return lock == null;
         }
-        Path file = directory.resolve(name);
-        if (!Files.exists(file)) {
-            return false;
-        }
-        FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
-        if (isTaken(channel, true)) { // A shared lock needs no write permission.
-            return true;
-        }
-        channel.close();
-        return false;
     }
 
     @Override
     public boolean hasLostLock(String name) {
         return Files.isDirectory(directory) && Files.notExists(directory.resolve(name));
-    }
-
-    private static void release(String mark, FileChannel channel) throws IOException {
-        try {
-            channel.close();
-        } finally {
-            System.clearProperty(mark);
-        }
     }
 
     @Override

@@ -19,6 +19,7 @@ import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Counter;
+import dev.multipaxos.fixtures.LockProbe;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.Operator;
@@ -43,10 +44,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that a backup can be restored into a new cluster, at any slot that the backup covers. */
@@ -64,6 +68,35 @@ class BackupTest {
 
     private static Service<Long, Long> service() throws IOException {
         return new Service<>(Counter::new, id -> Codec.int64(), Codec.int64());
+    }
+
+    @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "creating a symbolic link needs a privilege")
+    void a_second_continuous_backup_is_refused_and_leaves_the_directory_locked() throws Exception {
+        Path backups = Files.createDirectory(root.resolve("backups"));
+        Path link = Files.createSymbolicLink(root.resolve("link"), backups);
+        try (Cluster cluster = new Cluster(1).overTcp().startAll();
+                Operator operator = Operator.start(NettyTransport.tcp())) {
+            cluster.node(1).propose(1L).join();
+            List<String> members = List.of(cluster.address(1));
+            FutureTask<Boolean> first = new FutureTask<>(() -> {
+                operator.follow(backups, members, Duration.ofDays(1), news -> {});
+                return true;
+            });
+            Thread backupThread = new Thread(first);
+            backupThread.start();
+            try {
+                Cluster.await(() -> first.isDone() || lastSlotIn(backups) > 0);
+                for (Path path : List.of(backups, link)) {
+                    assertThatThrownBy(() -> operator.follow(path, members, Duration.ofDays(1), news -> {}))
+                            .hasMessageContaining("is in use by another continuous backup");
+                }
+                assertThat(LockProbe.isLocked(backups.resolve("LOCK"))).isTrue();
+            } finally {
+                backupThread.interrupt();
+            }
+            assertThat(first.get()).isTrue();
+        }
     }
 
     private FileStorage storage(String directory) {
