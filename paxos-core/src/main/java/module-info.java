@@ -28,10 +28,13 @@ module dev.multipaxos {
             dev.multipaxos.locks,
             dev.multipaxos.transport.netty;
     exports dev.multipaxos.util to
+            dev.multipaxos.live,
             dev.multipaxos.locks,
+            dev.multipaxos.micrometer,
             dev.multipaxos.ranges,
             dev.multipaxos.rocksdb,
             dev.multipaxos.settings,
+            dev.multipaxos.spring,
             dev.multipaxos.sql,
             dev.multipaxos.storage,
             dev.multipaxos.testkit,
@@ -76,6 +79,8 @@ module dev.multipaxos {
     exports dev.multipaxos.runtime.store to
             dev.multipaxos.testkit;
     exports dev.multipaxos.wire to
+            dev.multipaxos.locks,
+            dev.multipaxos.ranges,
             dev.multipaxos.sql,
             dev.multipaxos.testkit,
             dev.multipaxos.transport.netty;

@@ -7,6 +7,7 @@ import dev.multipaxos.runtime.host.HostedGroup;
 import dev.multipaxos.runtime.host.HostedScope;
 import dev.multipaxos.runtime.startup.DeferredRuntime;
 import dev.multipaxos.runtime.store.ViewQuery;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.work.ScopedCarrier;
 import java.time.Duration;
@@ -19,7 +20,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A handle for making requests to one group of a {@link PaxosHost}. The handle refers to the group by name, so the
@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class PaxosGroup<S extends StateMachine<C, R>, C, R> implements LocalGroup<C, R> {
 
-    private static final Logger LOG = LoggerFactory.getLogger(PaxosGroup.class);
+    private static final Logger LOG = OneLineLog.of(PaxosGroup.class);
 
     private final DeferredRuntime<HostRuntime> host;
     private final GroupType<S, C, R> type;

@@ -1,5 +1,6 @@
 package dev.multipaxos;
 
+import dev.multipaxos.wire.PeerText;
 import java.util.Objects;
 import java.util.UUID;
 
@@ -33,8 +34,10 @@ public record RequestId(long createdMillis, UUID unique) {
      */
     public static RequestId parse(String text) {
         int colon = text.indexOf(':');
-        if (colon < 0) {
-            throw new IllegalArgumentException("the request id \"" + text + "\" must have the form MILLIS:UUID");
+        // The JDK's parsers would repeat unprintable characters in their exceptions.
+        if (colon < 0 || !PeerText.oneLine(text).equals(text)) {
+            throw new IllegalArgumentException(
+                    "the request id " + PeerText.quoted(text) + " must have the form MILLIS:UUID");
         }
         return new RequestId(Long.parseLong(text.substring(0, colon)), UUID.fromString(text.substring(colon + 1)));
     }

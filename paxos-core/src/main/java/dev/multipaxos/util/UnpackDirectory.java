@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A temporary directory into which a storage engine unpacks its native library. The directory has a new name and only
@@ -17,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * loaded, because a process that is killed cannot delete it later.
  */
 public final class UnpackDirectory implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(UnpackDirectory.class);
+    private static final Logger LOG = OneLineLog.of(UnpackDirectory.class);
     private static final String PREFIX = "multipaxos-native-";
 
     /** A younger directory may belong to a process that is still loading its library. */

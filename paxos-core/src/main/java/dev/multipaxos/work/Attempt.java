@@ -1,11 +1,11 @@
 package dev.multipaxos.work;
 
+import dev.multipaxos.util.OneLineLog;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One run of supervised work. An attempt ends when its term ends, when it fails, or when the work is closed. An
@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The callbacks cannot fail.
 public final class Attempt {
-    private static final Logger LOG = LoggerFactory.getLogger(Attempt.class);
+    private static final Logger LOG = OneLineLog.of(Attempt.class);
 
     /** Code that may block. */
     @FunctionalInterface

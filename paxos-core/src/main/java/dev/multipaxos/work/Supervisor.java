@@ -3,12 +3,12 @@ package dev.multipaxos.work;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Watch;
 import dev.multipaxos.util.Backoff;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.PeerText;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
@@ -24,7 +24,7 @@ import org.slf4j.event.Level;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The callbacks handle all outcomes.
 public final class Supervisor implements Watch {
-    private static final Logger LOG = LoggerFactory.getLogger(Supervisor.class);
+    private static final Logger LOG = OneLineLog.of(Supervisor.class);
 
     private static final long POLL_MILLIS_MIN = 10;
     private static final long POLL_MILLIS_MAX = 1_000;
@@ -282,7 +282,7 @@ public final class Supervisor implements Watch {
     }
 
     void startThread(Runnable task) {
-        scope.startThread(work.threadName(), () -> {
+        scope.startThread(PeerText.oneLine(work.threadName()), () -> {
             Thread.currentThread().setContextClassLoader(loader);
             task.run();
         });

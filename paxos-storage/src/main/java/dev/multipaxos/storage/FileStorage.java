@@ -28,6 +28,7 @@ import dev.multipaxos.storage.snapshot.FileSnapshots;
 import dev.multipaxos.storage.verify.DirectoryCheck;
 import dev.multipaxos.storage.verify.Inspection;
 import dev.multipaxos.storage.verify.Scrubber;
+import dev.multipaxos.util.OneLineLog;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,7 +41,6 @@ import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A {@link DurableStorage} in a directory on a local disk. One journal (write-ahead log) serves all groups. The journal
@@ -76,7 +76,7 @@ public final class FileStorage implements DurableStorage {
      */
     public static final int RECORD_BYTES_MAX = RecordLayout.RECORD_BYTES_MAX;
 
-    private static final Logger LOG = LoggerFactory.getLogger(FileStorage.class);
+    private static final Logger LOG = OneLineLog.of(FileStorage.class);
     private static final String LOCK = "LOCK";
 
     /** The time between two checks of the directory. */

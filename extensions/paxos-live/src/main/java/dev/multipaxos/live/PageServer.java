@@ -1,5 +1,6 @@
 package dev.multipaxos.live;
 
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -22,7 +23,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A minimal HTTP server that serves one GET request per connection. An idle or slow browser does not block other
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * HTTP server is not used because its limits on idle or slow connections apply to the whole process.
  */
 final class PageServer implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(PageServer.class);
+    private static final Logger LOG = OneLineLog.of(PageServer.class);
     private static final int CONNECTIONS_MAX = 32;
     private static final int READ_TIMEOUT_MILLIS = 10_000;
     private static final long PAUSE_NANOS = 100_000_000;

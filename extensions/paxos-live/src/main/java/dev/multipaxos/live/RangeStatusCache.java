@@ -1,6 +1,7 @@
 package dev.multipaxos.live;
 
 import dev.multipaxos.ranges.RangeStatus;
+import dev.multipaxos.util.OneLineLog;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,7 +11,6 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Caches the most recent status of the ranges. A query may take as long as the client's timeout, so {@link #poll} never
@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * is called. Thread-safe; all state is guarded by {@code this}.
  */
 final class RangeStatusCache implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(RangeStatusCache.class);
+    private static final Logger LOG = OneLineLog.of(RangeStatusCache.class);
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** After this long without a poll, the previous sample is too old to give a current rate. */

@@ -2,6 +2,8 @@ package dev.multipaxos.locks;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Watch;
+import dev.multipaxos.util.OneLineLog;
+import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.locks.LockReply;
 import java.util.Objects;
 import java.util.Optional;
@@ -13,7 +15,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One caller's wait for a lock. The caller repeats the command that creates or renews its claim, until a reply names
@@ -22,7 +23,7 @@ import org.slf4j.LoggerFactory;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The callbacks only wake the calling thread.
 final class Acquisition {
-    private static final Logger LOG = LoggerFactory.getLogger(Locks.class);
+    private static final Logger LOG = OneLineLog.of(Locks.class);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private final LockChannel channel;
@@ -60,7 +61,7 @@ final class Acquisition {
             // The callers of a state machine's own table have always received empty here.
             if (obstacle != null && channel instanceof GroupChannel) {
                 throw new PaxosException.Unavailable(
-                        "lock '" + claim.name + "' may be free, but was not acquired within "
+                        "lock '" + PeerText.oneLine(claim.name) + "' may be free, but was not acquired within "
                                 + TimeUnit.NANOSECONDS.toMillis(timeoutNanos) + " ms: " + obstacle);
             }
             return Optional.empty();

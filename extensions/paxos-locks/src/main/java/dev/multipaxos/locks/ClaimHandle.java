@@ -1,6 +1,7 @@
 package dev.multipaxos.locks;
 
 import dev.multipaxos.util.Completions;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.locks.LockReply;
 import dev.multipaxos.wire.locks.LockRequest;
 import dev.multipaxos.wire.locks.LockRequest.Kind;
@@ -9,7 +10,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Sends the commands of one claim, which is a caller's place in the queue of a lock. The release is sent only after the
@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The callbacks handle all outcomes.
 final class ClaimHandle {
-    private static final Logger LOG = LoggerFactory.getLogger(Locks.class);
+    private static final Logger LOG = OneLineLog.of(Locks.class);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     final UUID id = UUID.randomUUID();

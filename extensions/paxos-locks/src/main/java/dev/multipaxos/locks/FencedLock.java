@@ -1,11 +1,11 @@
 package dev.multipaxos.locks;
 
 import dev.multipaxos.util.Completions;
+import dev.multipaxos.util.OneLineLog;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * An acquired lock. It is renewed in the background until it is released or lost. Always close it, even if it was lost.
@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The callbacks handle all outcomes.
 public final class FencedLock implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(Locks.class);
+    private static final Logger LOG = OneLineLog.of(Locks.class);
 
     private final LockSession session;
     private final ClaimHandle claim;

@@ -4,6 +4,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.Watch;
 import dev.multipaxos.runtime.locks.LockRules;
 import dev.multipaxos.util.Completions;
+import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.locks.LockReply;
 import dev.multipaxos.wire.locks.LockRequest;
 import dev.multipaxos.wire.locks.LockRequest.Kind;
@@ -68,8 +69,8 @@ abstract class LockChannel {
 
     static LockReply checked(LockReply reply) {
         if (reply.number() == LockReply.QUEUE_FULL) {
-            throw new PaxosException.Overloaded("the queue of lock '" + reply.name() + "' has reached its limit of "
-                    + LockRules.CLAIMS_MAX + " callers");
+            throw new PaxosException.Overloaded("the queue of lock '" + PeerText.oneLine(reply.name())
+                    + "' has reached its limit of " + LockRules.CLAIMS_MAX + " callers");
         } else if (reply.number() == LockReply.TABLE_FULL) {
             throw new PaxosException.Overloaded("the group's locks have reached their limit of "
                     + (LockRules.TABLE_BYTES_MAX >> 20) + " MiB: hold fewer locks at once, or use several groups");

@@ -6,6 +6,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.RemoteGroup;
 import dev.multipaxos.Watch;
 import dev.multipaxos.runtime.locks.LockRules;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.locks.Encoding;
 import dev.multipaxos.wire.locks.LockReply;
 import dev.multipaxos.wire.locks.LockRequest;
@@ -25,7 +26,6 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Acquires locks and elects leaders, through a node, a host's group or a remote client. Locks are exclusive,
@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Background checks are repeated, and the other callbacks cannot fail.
 public final class Locks implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(Locks.class);
+    private static final Logger LOG = OneLineLog.of(Locks.class);
     private static final long CLOSE_SECONDS = 5;
 
     private final LockChannel channel;

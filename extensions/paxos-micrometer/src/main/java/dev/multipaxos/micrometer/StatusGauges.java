@@ -6,6 +6,7 @@ import dev.multipaxos.NodeStatus.Role;
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.Slowdown;
 import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.util.OneLineLog;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Tags;
@@ -21,11 +22,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Registers the gauges that read the status of a node or a host whenever the registry polls them. */
 final class StatusGauges {
-    private static final Logger LOG = LoggerFactory.getLogger(StatusGauges.class);
+    private static final Logger LOG = OneLineLog.of(StatusGauges.class);
     private static final String PEER_CONNECTED = "paxos.peer.connected";
     private static final String PEER_ROUND_TRIP = "paxos.peer.round.trip";
     private static final String PEER_LAG = "paxos.peer.lag";

@@ -1,6 +1,7 @@
 package dev.multipaxos.ranges;
 
 import dev.multipaxos.ranges.proto.RangesProto.Interval;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -15,7 +16,6 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** This machine's clock, combined with the error bound that chrony reports. Thread-safe. */
 final class Chrony implements IntervalClock {
@@ -26,7 +26,7 @@ final class Chrony implements IntervalClock {
      */
     static final Duration BOUND_MAX = Duration.ofSeconds(2);
 
-    private static final Logger LOG = LoggerFactory.getLogger(Chrony.class);
+    private static final Logger LOG = OneLineLog.of(Chrony.class);
 
     private static final long RENEW_NANOS = 1_000_000_000;
     private static final int TIMEOUT_SECONDS = 5;

@@ -12,6 +12,7 @@ import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Messages;
 import dev.multipaxos.transport.netty.HostClient;
+import dev.multipaxos.util.OneLineLog;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Set;
@@ -22,14 +23,13 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Implements {@link Groups} with real hosts. Time and random numbers come from this process. Thread-safe. */
 final class HostGroups implements Groups, AutoCloseable {
 
     static final Duration DEADLINE = Duration.ofSeconds(10);
 
-    private static final Logger LOG = LoggerFactory.getLogger(HostGroups.class);
+    private static final Logger LOG = OneLineLog.of(HostGroups.class);
 
     private final HostClient hosts;
     private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, work -> {

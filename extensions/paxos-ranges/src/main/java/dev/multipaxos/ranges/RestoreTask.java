@@ -13,6 +13,7 @@ import dev.multipaxos.ranges.proto.BackupProto.Chunk;
 import dev.multipaxos.ranges.proto.BackupProto.KeyValue;
 import dev.multipaxos.ranges.proto.BackupProto.Section;
 import dev.multipaxos.ranges.wire.Span;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +30,6 @@ import java.util.function.Function;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Writes a backup to an empty cluster with ordinary transactions. Every step is idempotent. Has no mutable state. */
 final class RestoreTask {
@@ -40,7 +40,7 @@ final class RestoreTask {
      */
     static final ByteString MARKER = ByteString.copyFromUtf8("\0restore");
 
-    private static final Logger LOG = LoggerFactory.getLogger(RestoreTask.class);
+    private static final Logger LOG = OneLineLog.of(RestoreTask.class);
 
     private static final int PARALLEL_WRITES = 8;
     private static final int PARALLEL_SPLITS = 16;

@@ -9,6 +9,7 @@ import dev.multipaxos.ranges.proto.RangesProto.CounterStep;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
 import dev.multipaxos.ranges.wire.Counters;
 import dev.multipaxos.ranges.wire.Span;
+import dev.multipaxos.wire.PeerText;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -77,8 +78,8 @@ public final class Table<K, V> {
                         .anyMatch(letter -> Character.isISOControl(letter)
                                 || letter == 0xfeff
                                 || Character.getType(letter) == Character.SURROGATE)) {
-            throw new IllegalArgumentException("the table name \"" + name
-                    + "\" must not contain a control character, a byte-order mark or an unpaired surrogate,"
+            throw new IllegalArgumentException("the table name " + PeerText.quoted(name)
+                    + " must not contain a control character, a byte-order mark or an unpaired surrogate,"
                     + " or start or end with a space");
         }
         return name;

@@ -1,6 +1,7 @@
 package dev.multipaxos.rocksdb;
 
 import dev.multipaxos.StoreFailedException;
+import dev.multipaxos.util.OneLineLog;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -18,7 +19,6 @@ import org.rocksdb.ComparatorOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Calls the Java comparators of one database, and keeps their exceptions away from RocksDB. RocksDB would take an
@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * docs/decisions/0077-rocksdb-options-are-tried-and-guarded.md} explains the design. Thread-safe after {@link #opened}.
  */
 final class ComparatorGuard implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(ComparatorGuard.class);
+    private static final Logger LOG = OneLineLog.of(ComparatorGuard.class);
 
     /**
      * How long a failed comparison waits for the background work to be cancelled. Cancelling needs RocksDB's mutex,

@@ -4,6 +4,7 @@ import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.util.Directories;
 import dev.multipaxos.util.DirectoryLock;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -27,14 +28,13 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** An open RocksDB database with its native options and handles. The owner must not close it while it is in use. */
 final class Database implements AutoCloseable {
     /** The column family in which {@link EntryLog} stores the library's own data. */
     static final String LIBRARY_FAMILY = "__multipaxos";
 
-    private static final Logger LOG = LoggerFactory.getLogger(Database.class);
+    private static final Logger LOG = OneLineLog.of(Database.class);
 
     enum Mode {
         CREATE,
@@ -56,7 +56,8 @@ final class Database implements AutoCloseable {
     private final SpaceReclaimer reclaimer;
     private volatile @Nullable StoreFailedException failure;
 
-    private Database(RocksStore store, Path path, Mode mode, @Nullable DirectoryLock reservation, DatabaseOptions options)
+    private Database(
+            RocksStore store, Path path, Mode mode, @Nullable DirectoryLock reservation, DatabaseOptions options)
             throws RocksDBException, IOException {
         this.store = store;
         this.path = path;

@@ -3,6 +3,7 @@ package dev.multipaxos.rocksdb;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.util.Directories;
 import dev.multipaxos.util.DirectoryLock;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -13,14 +14,13 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WALRecoveryMode;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Makes an existing RocksDB database the first database of a store. The import only reads the existing database's files
  * or creates hard links to them.
  */
 final class DatabaseImport {
-    private static final Logger LOG = LoggerFactory.getLogger(DatabaseImport.class);
+    private static final Logger LOG = OneLineLog.of(DatabaseImport.class);
     private static final String OPEN_ELSEWHERE = "it is open in another program, or in this one. Close it first";
     private static final String WRITE_AHEAD_LOG = "[0-9]+\\.log";
 

@@ -1,5 +1,6 @@
 package dev.multipaxos.rocksdb;
 
+import dev.multipaxos.util.OneLineLog;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -11,11 +12,10 @@ import org.rocksdb.DBOptions;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Creates and owns the native options of one database: defaults, the application's settings, and required values. */
 final class DatabaseOptions implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(DatabaseOptions.class);
+    private static final Logger LOG = OneLineLog.of(DatabaseOptions.class);
     private static final Set<String> WARNED = ConcurrentHashMap.newKeySet(); // options, across all stores
 
     /** RocksDB's Java API cannot remove a row cache once it is set. */

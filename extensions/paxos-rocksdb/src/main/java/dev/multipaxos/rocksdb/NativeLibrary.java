@@ -1,5 +1,6 @@
 package dev.multipaxos.rocksdb;
 
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.UnpackDirectory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -12,11 +13,10 @@ import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.RocksDB;
 import org.rocksdb.util.Environment;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Loads RocksDB's native library without leaving a file behind. Thread-safe. */
 final class NativeLibrary {
-    private static final Logger LOG = LoggerFactory.getLogger(NativeLibrary.class);
+    private static final Logger LOG = OneLineLog.of(NativeLibrary.class);
 
     /** RocksDB's own setting for the directory into which the library is unpacked. */
     private static final String VARIABLE = "ROCKSDB_SHAREDLIB_DIR";

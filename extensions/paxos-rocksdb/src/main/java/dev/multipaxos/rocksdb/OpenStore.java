@@ -2,6 +2,7 @@ package dev.multipaxos.rocksdb;
 
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.util.Directories;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +20,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The open database of a running replica. This class tracks the last applied slot and flushes the database. Only the
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * stays open until all views are closed and all flushes have ended.
  */
 final class OpenStore {
-    private static final Logger LOG = LoggerFactory.getLogger(OpenStore.class);
+    private static final Logger LOG = OneLineLog.of(OpenStore.class);
     static final Executor FLUSHES = threads("paxos-rocksdb-flush");
 
     private final Database database;

@@ -1,5 +1,6 @@
 package dev.multipaxos.rocksdb;
 
+import dev.multipaxos.util.OneLineLog;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -12,7 +13,6 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Hashes a few consecutive rows of each column family. Which rows are hashed depends only on the data and the seed, so
@@ -29,7 +29,7 @@ final class SampledDigest {
     /** The number of consecutive digests that may be skipped. They span about a minute. */
     private static final int SKIPPED_MAX = 6;
 
-    private static final Logger LOG = LoggerFactory.getLogger(SampledDigest.class);
+    private static final Logger LOG = OneLineLog.of(SampledDigest.class);
 
     private final RocksReader state;
     private long skipsMax; // the limit of the current attempt; see RocksReader.scan

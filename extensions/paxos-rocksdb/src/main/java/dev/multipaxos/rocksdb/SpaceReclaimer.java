@@ -1,6 +1,7 @@
 package dev.multipaxos.rocksdb;
 
 import dev.multipaxos.StoreFailedException;
+import dev.multipaxos.util.OneLineLog;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +16,6 @@ import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 import org.rocksdb.RocksDBException;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Compacts the deleted rows of one database in the background. RocksDB compacts only in response to writes, so the rows
@@ -27,7 +27,7 @@ final class SpaceReclaimer implements AutoCloseable {
     /** A scan is slow if it has to skip more than this many tombstones and deleted rows to find one row. */
     static final long SKIPS_MAX = 20_000;
 
-    private static final Logger LOG = LoggerFactory.getLogger(SpaceReclaimer.class);
+    private static final Logger LOG = OneLineLog.of(SpaceReclaimer.class);
     private static final Executor COMPACTIONS = OpenStore.threads("paxos-rocksdb-compaction");
 
     /** The delay lets one compaction serve a burst of deletions. */

@@ -2,8 +2,8 @@ package dev.multipaxos.spring;
 
 import dev.multipaxos.settings.PaxosSettings;
 import dev.multipaxos.spi.Authorizer;
+import dev.multipaxos.util.OneLineLog;
 import java.util.function.Supplier;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.beans.factory.BeanCurrentlyInCreationException;
 import org.springframework.beans.factory.ObjectProvider;
@@ -32,7 +32,7 @@ final class AuthorizerBean {
      * application whose customizer replaces the transport and combines the beans itself.
      */
     private static Authorizer ambiguous() {
-        LoggerFactory.getLogger(AuthorizerBean.class).warn("{}. Until then, the member refuses its clients", SEVERAL);
+        OneLineLog.of(AuthorizerBean.class).warn("{}. Until then, the member refuses its clients", SEVERAL);
         return (client, action) -> {
             throw new IllegalStateException(SEVERAL);
         };

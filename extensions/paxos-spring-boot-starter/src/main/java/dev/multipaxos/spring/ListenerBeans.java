@@ -1,5 +1,6 @@
 package dev.multipaxos.spring;
 
+import dev.multipaxos.util.OneLineLog;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -9,7 +10,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.Ordered;
@@ -82,7 +82,7 @@ final class ListenerBeans implements SmartInitializingSingleton {
         try {
             ReflectionUtils.invokeMethod(event, listener, arguments);
         } catch (RuntimeException | Error e) {
-            LoggerFactory.getLogger(ListenerBeans.class)
+            OneLineLog.of(ListenerBeans.class)
                     .warn("the listener bean {} threw an exception in {}", name, event.getName(), e);
         }
     }

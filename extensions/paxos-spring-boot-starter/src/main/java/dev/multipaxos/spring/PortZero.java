@@ -1,6 +1,7 @@
 package dev.multipaxos.spring;
 
 import dev.multipaxos.PaxosException.InvalidConfiguration;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -10,7 +11,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.slf4j.LoggerFactory;
 
 /**
  * Gives a cluster of one member a free port if its address has port 0, and a temporary directory if it has none. Tests
@@ -51,7 +51,7 @@ final class PortZero {
         }
         String directory = settings.get("directory").orElseGet(() -> {
             Path created = temporary.newDirectory();
-            LoggerFactory.getLogger(PortZero.class)
+            OneLineLog.of(PortZero.class)
                     .info("multipaxos.directory is not set, so the data is in {}, and is deleted at shutdown", created);
             return created.toString();
         });

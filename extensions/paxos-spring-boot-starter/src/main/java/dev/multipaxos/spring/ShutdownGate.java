@@ -1,5 +1,6 @@
 package dev.multipaxos.spring;
 
+import dev.multipaxos.util.OneLineLog;
 import java.time.Duration;
 import java.util.Set;
 import java.util.UUID;
@@ -7,7 +8,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationContextAware;
@@ -22,7 +22,7 @@ import org.springframework.context.event.ContextClosedEvent;
  * Thread-safe.
  */
 final class ShutdownGate implements ApplicationContextAware, ApplicationListener<ContextClosedEvent>, SmartLifecycle {
-    private static final Logger LOG = LoggerFactory.getLogger(ShutdownGate.class);
+    private static final Logger LOG = OneLineLog.of(ShutdownGate.class);
     private static final String STATE_MACHINE_CALLER = "dev.multipaxos.runtime.execution.";
     private static final Duration LISTENER_TIMEOUT = Duration.ofSeconds(30);
 

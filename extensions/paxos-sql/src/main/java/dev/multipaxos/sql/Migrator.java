@@ -15,6 +15,7 @@ import dev.multipaxos.sql.sqlite.Prepared;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.text.MigrationScript;
 import dev.multipaxos.sql.text.SqlText;
+import dev.multipaxos.util.OneLineLog;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
@@ -22,11 +23,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Implements {@link SqlDatabase#migrate}. Thread-safe. */
 final class Migrator {
-    private static final Logger LOG = LoggerFactory.getLogger(Migrator.class);
+    private static final Logger LOG = OneLineLog.of(Migrator.class);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final int EXCERPT_STATEMENTS = 8;

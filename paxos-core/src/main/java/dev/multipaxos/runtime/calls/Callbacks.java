@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.calls;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.NodeThread;
+import dev.multipaxos.util.OneLineLog;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.SynchronousQueue;
@@ -15,7 +16,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs the application's callbacks when the event loop completes a call. The callbacks are the stages that the
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * its own never calls that method. Thread-safe.
  */
 public final class Callbacks {
-    private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
+    private static final Logger LOG = OneLineLog.of(Callbacks.class);
 
     private static final long STALL_NANOS = 10_000_000;
     private static final long IDLE_SECONDS = 1;

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.divergence;
 
+import dev.multipaxos.util.OneLineLog;
 import java.io.EOFException;
 import java.io.File;
 import java.io.IOException;
@@ -25,7 +26,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.zip.CRC32;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A fingerprint of the code that a member runs. Members that run different code may encode equal results differently,
@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  *     code
  */
 public record BuildFingerprint(long id, boolean isKnown) {
-    private static final Logger LOG = LoggerFactory.getLogger(BuildFingerprint.class);
+    private static final Logger LOG = OneLineLog.of(BuildFingerprint.class);
 
     /** A directory with this many files is assumed to hold more than classes, and is not scanned. */
     private static final int FILES_MAX = 20_000;

@@ -17,6 +17,7 @@ import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.membership.AutomaticJoin;
 import dev.multipaxos.runtime.membership.AutomaticMembership;
 import dev.multipaxos.runtime.snapshot.TransferJob;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.catalog.CatalogCommand;
@@ -30,7 +31,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
@@ -41,7 +41,7 @@ import org.slf4j.event.Level;
  */
 final class CatalogDriver implements PooledGroup {
 
-    private static final Logger LOG = LoggerFactory.getLogger(CatalogDriver.class);
+    private static final Logger LOG = OneLineLog.of(CatalogDriver.class);
     private static final int REPORTS_AT_ONCE = 1_024;
     private static final long RETIRE_RETRY_NANOS = 1_000_000_000;
 

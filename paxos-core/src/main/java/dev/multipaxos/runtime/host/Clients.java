@@ -7,6 +7,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.calls.Permission;
 import dev.multipaxos.runtime.execution.LogEvents;
 import dev.multipaxos.spi.Caller;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.client.ClientCodec;
@@ -26,12 +27,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Locates groups for clients, and routes client calls to the groups' nodes. Owned by the loop. */
 final class Clients {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Clients.class);
+    private static final Logger LOG = OneLineLog.of(Clients.class);
 
     /**
      * The maximum number of lookups that wait for the catalog. Further lookups are dropped, and their clients retry.

@@ -22,6 +22,7 @@ import dev.multipaxos.runtime.node.TransportThreadLoop;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.runtime.store.StoreMonitor;
 import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.OutOfLine;
 import dev.multipaxos.wire.catalog.HostHeartbeat;
 import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
@@ -41,7 +42,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The single thread that runs the protocol for all groups of a host. Each turn drains the mailbox and lets every group
@@ -50,7 +50,7 @@ import org.slf4j.LoggerFactory;
  */
 final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
 
-    private static final Logger LOG = LoggerFactory.getLogger(HostLoop.class);
+    private static final Logger LOG = OneLineLog.of(HostLoop.class);
 
     /**
      * After running this many groups within one turn, the loop pushes their output and sends any heartbeats that are

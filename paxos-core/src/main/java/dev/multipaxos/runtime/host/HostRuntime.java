@@ -49,6 +49,7 @@ import dev.multipaxos.runtime.startup.Launcher;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.util.FileErrors;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.CatalogCommand.CatalogResult;
 import dev.multipaxos.wire.catalog.GroupEntry;
@@ -64,7 +65,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Assembles a host and manages its lifecycle. {@link #start} runs the host on its own threads. {@link #open} creates a
@@ -73,7 +73,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class HostRuntime {
 
-    private static final Logger LOG = LoggerFactory.getLogger(HostRuntime.class);
+    private static final Logger LOG = OneLineLog.of(HostRuntime.class);
     private static final int QUEUED_EVENTS_MAX = 100_000;
 
     private final HostAssembly parts;

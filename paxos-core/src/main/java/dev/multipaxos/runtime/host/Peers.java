@@ -4,6 +4,7 @@ import dev.multipaxos.core.Register;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.catalog.HostEntry;
 import dev.multipaxos.wire.catalog.HostHeartbeat;
 import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
@@ -15,7 +16,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Exchanges heartbeats with the other hosts. In each interval, this host sends one heartbeat to each other host, so
@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Peers {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Peers.class);
+    private static final Logger LOG = OneLineLog.of(Peers.class);
 
     /**
      * The maximum factor by which the timeout for a peer's heartbeats grows on a busy machine. A standalone node uses

@@ -1,24 +1,19 @@
 package dev.multipaxos.runtime.loop;
 
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.PeerText;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 import org.slf4j.event.Level;
-import org.slf4j.helpers.AbstractLogger;
-import org.slf4j.helpers.LegacyAbstractLogger;
 import org.slf4j.helpers.MessageFormatter;
-import org.slf4j.spi.CallerBoundaryAware;
-import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * The logger of a node's components. While a thread works for one of a host's groups, each line includes the group's
  * name. The host also chooses the log level, because a line that is useful for one node is noise when ten thousand
- * groups log it. A message is always reduced to a single line, because its arguments may come from peers and clients.
- * Thread-safe.
+ * groups log it. Thread-safe.
  */
-public final class NodeLog extends LegacyAbstractLogger {
+public final class NodeLog extends OneLineLog {
 
     /** The logging context of a hosted group. */
     public interface GroupLogContext {
@@ -51,11 +46,8 @@ public final class NodeLog extends LegacyAbstractLogger {
     private static final long serialVersionUID = 1;
     private static final ThreadLocal<@Nullable GroupLogContext> LOG_CONTEXT = new ThreadLocal<>();
 
-    private final transient Logger log;
-
-    private NodeLog(Logger log) {
-        this.log = log;
-        this.name = log.getName();
+    private NodeLog(String name) {
+        super(name);
     }
 
     /** {@return the logger of a class} */
@@ -65,7 +57,7 @@ public final class NodeLog extends LegacyAbstractLogger {
 
     /** {@return the logger with this name} */
     public static Logger of(String name) {
-        return new NodeLog(LoggerFactory.getLogger(name));
+        return new NodeLog(name);
     }
 
     /** Sets the group for which the calling thread logs from now on; null for none. */
@@ -106,44 +98,6 @@ public final class NodeLog extends LegacyAbstractLogger {
                 && !logContext.admits(new Warning(log, used, pattern, message, cause))) {
             used = Level.DEBUG;
         }
-        LoggingEventBuilder line = log.atLevel(used).setCause(cause);
-        if (line instanceof CallerBoundaryAware located) {
-            located.setCallerBoundary(getFullyQualifiedCallerName());
-        }
-        if (arguments != null && message.equals(formatted)) {
-            line.log(pattern, arguments); // structured logs keep the arguments
-        } else {
-            line.log(message);
-        }
-    }
-
-    @Override
-    protected String getFullyQualifiedCallerName() {
-        return AbstractLogger.class.getName();
-    }
-
-    @Override
-    public boolean isTraceEnabled() {
-        return log.isTraceEnabled();
-    }
-
-    @Override
-    public boolean isDebugEnabled() {
-        return log.isDebugEnabled();
-    }
-
-    @Override
-    public boolean isInfoEnabled() {
-        return log.isInfoEnabled();
-    }
-
-    @Override
-    public boolean isWarnEnabled() {
-        return log.isWarnEnabled();
-    }
-
-    @Override
-    public boolean isErrorEnabled() {
-        return log.isErrorEnabled();
+        write(used, message, pattern, message.equals(formatted) ? arguments : null, cause);
     }
 }

@@ -5,6 +5,7 @@ import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.monitoring.EventRecorder.TimedEvent;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.WireException;
 import java.util.List;
@@ -15,14 +16,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reports a node's operations to the registered meters and to Java Flight Recorder. While no meter is registered and
  * Flight Recorder is not recording, this class reads no clock and allocates no object. Thread-safe.
  */
 public final class Meters {
-    private static final Logger LOG = LoggerFactory.getLogger(Meters.class);
+    private static final Logger LOG = OneLineLog.of(Meters.class);
 
     /**
      * The start of an operation whose duration is measured.

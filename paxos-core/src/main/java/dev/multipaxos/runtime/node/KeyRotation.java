@@ -6,6 +6,7 @@ import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.OneLineLog;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadFactory;
@@ -14,7 +15,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Finishes one key rotation, so that no file is encrypted with an old key any more. This runs on a dedicated thread,
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * yet.
  */
 final class KeyRotation {
-    private static final Logger LOG = LoggerFactory.getLogger(KeyRotation.class);
+    private static final Logger LOG = OneLineLog.of(KeyRotation.class);
 
     private static final long POLL_MILLIS = 20;
 

@@ -32,6 +32,7 @@ import dev.multipaxos.runtime.startup.MemberStart;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
 import java.io.IOException;
 import java.time.Duration;
@@ -49,7 +50,6 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A member with its own port, threads and shutdown. Either a failure or {@link #close} causes the shutdown, which
@@ -63,7 +63,7 @@ import org.slf4j.LoggerFactory;
  * @param <R> the result type
  */
 public final class NodeRuntime<C, R> {
-    private static final Logger LOG = LoggerFactory.getLogger(NodeRuntime.class);
+    private static final Logger LOG = OneLineLog.of(NodeRuntime.class);
 
     /** The maximum time that a closing leader waits for another member to take over. */
     private static final long TRANSFER_TIMEOUT_NANOS = 1_000_000_000;

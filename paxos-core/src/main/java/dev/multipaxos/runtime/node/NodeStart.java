@@ -19,13 +19,13 @@ import dev.multipaxos.runtime.startup.Launcher;
 import dev.multipaxos.runtime.startup.MemberStart;
 import dev.multipaxos.runtime.store.Resources;
 import dev.multipaxos.util.FileErrors;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.stored.ProtocolBuffers;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Starts a node: opens the storage, replays the journal, and starts the transport and the threads. A failed start
@@ -137,7 +137,7 @@ public final class NodeStart {
     /** Checks, before the first write, that the libraries supplied by the application are present and compatible. */
     static void checkLibraries(NodeSettings<?, ?> settings) throws IOException {
         try {
-            Logger log = LoggerFactory.getLogger(NodeStart.class);
+            Logger log = OneLineLog.of(NodeStart.class);
             JoinConfig joinConfig = settings.joinConfig();
             String unreachable = joinConfig == null
                     ? unreachable(settings.node(), settings.options().listenAddress(), settings.membership())

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.node;
 
 import dev.multipaxos.runtime.execution.ApplicationCode;
 import dev.multipaxos.runtime.loop.NodeThread;
+import dev.multipaxos.util.OneLineLog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -11,7 +12,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Starts the threads of a node and waits for them to end. There is no time limit on waiting for disk operations, but
@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * because it is itself waiting for the thread that closes the node. Thread-safe.
  */
 public final class NodeThreads {
-    private static final Logger LOG = LoggerFactory.getLogger(NodeThreads.class);
+    private static final Logger LOG = OneLineLog.of(NodeThreads.class);
 
     /** The maximum total time for which application code can delay the shutdown of a node. */
     static final long SHUTDOWN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);

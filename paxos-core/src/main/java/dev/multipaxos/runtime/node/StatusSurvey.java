@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.node;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
@@ -16,11 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Asks other members for their status, using the same request that operators use. Thread-safe. */
 final class StatusSurvey<T> {
-    private static final Logger LOG = LoggerFactory.getLogger(StatusSurvey.class);
+    private static final Logger LOG = OneLineLog.of(StatusSurvey.class);
 
     private final Transport transport;
     private final Bytes hello;

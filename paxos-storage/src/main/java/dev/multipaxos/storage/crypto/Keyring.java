@@ -5,6 +5,7 @@ import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.StorageKeys;
 import dev.multipaxos.storage.io.StorageErrors;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -20,7 +21,6 @@ import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The encryption keys that a {@code FileStorage} uses during one run, that is, from the time it is opened until it is
@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * <p>Thread-safe.
  */
 public final class Keyring {
-    private static final Logger LOG = LoggerFactory.getLogger(Keyring.class);
+    private static final Logger LOG = OneLineLog.of(Keyring.class);
 
     /** The size of an AES-256 key. */
     static final int KEY_BYTES = 32;

@@ -10,18 +10,18 @@ import dev.multipaxos.storage.format.SegmentHeader;
 import dev.multipaxos.storage.format.SnapshotLayout;
 import dev.multipaxos.storage.format.SnapshotName;
 import dev.multipaxos.storage.io.StorageErrors;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.TreeSet;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Checks at startup, before any file is modified, that the encryption key of every file is available. Without this
  * check, a missing or wrong key could later be mistaken for corruption, and the node would try to repair the file.
  */
 final class KeyCheck {
-    private static final Logger LOG = LoggerFactory.getLogger(KeyCheck.class);
+    private static final Logger LOG = OneLineLog.of(KeyCheck.class);
 
     private final Disk disk;
     private final Keyring keys;

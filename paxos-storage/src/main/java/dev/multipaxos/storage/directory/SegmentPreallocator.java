@@ -8,6 +8,7 @@ import dev.multipaxos.storage.format.IdentityFile;
 import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.storage.format.SegmentHeader;
 import dev.multipaxos.storage.io.Writes;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayDeque;
@@ -18,7 +19,6 @@ import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Preallocates the next segment at its full size, so that an fsync need not update the file size. A preallocated
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * a spare or the reserve cannot be created, the disk is reported as full, long before the active segment fills up.
  */
 public final class SegmentPreallocator {
-    private static final Logger LOG = LoggerFactory.getLogger(SegmentPreallocator.class);
+    private static final Logger LOG = OneLineLog.of(SegmentPreallocator.class);
 
     /** While free space does not increase, {@link #retry} makes only one attempt in this many calls. */
     private static final int RETRIES_SKIPPED_MAX = 16;

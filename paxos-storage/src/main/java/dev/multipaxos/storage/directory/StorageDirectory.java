@@ -20,6 +20,7 @@ import dev.multipaxos.storage.io.ReadBuffer;
 import dev.multipaxos.storage.io.RedundantFile;
 import dev.multipaxos.storage.io.StorageErrors;
 import dev.multipaxos.storage.io.Writes;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -32,7 +33,6 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Manages the two metadata files of a data directory. The identity file records which node owns the directory, and the
@@ -54,7 +54,7 @@ public final class StorageDirectory {
 
     private static final String REWRITTEN = "{}: is missing, corrupt or stale, and is written again";
 
-    private static final Logger LOG = LoggerFactory.getLogger(StorageDirectory.class);
+    private static final Logger LOG = OneLineLog.of(StorageDirectory.class);
 
     private final Disk disk;
     private final LongSupplier random;

@@ -1,5 +1,6 @@
 package dev.multipaxos.storage.disk;
 
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -11,7 +12,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Writes a file with direct I/O, for a caller that syncs every write and mostly writes sequentially ({@code
@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * <p>The file must consist of whole pages, and may be extended only by whole pages.
  */
 final class DirectWrites implements DiskFile {
-    private static final Logger LOG = LoggerFactory.getLogger(DirectWrites.class);
+    private static final Logger LOG = OneLineLog.of(DirectWrites.class);
 
     /**
      * The page size. The journal's first write to a page covers the whole page, so the page need not be read from disk.

@@ -16,10 +16,10 @@ import dev.multipaxos.storage.format.SegmentScan;
 import dev.multipaxos.storage.format.SegmentSummary;
 import dev.multipaxos.storage.format.SlotIndex;
 import dev.multipaxos.storage.io.Writes;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Writes the journal. A batch costs one gathering write and one fsync. The journal moves to the next segment only when
@@ -49,7 +49,7 @@ public final class Journal {
      */
     private static final int MEASURES_PER_SEGMENT = 16;
 
-    private static final Logger LOG = LoggerFactory.getLogger(Journal.class);
+    private static final Logger LOG = OneLineLog.of(Journal.class);
 
     private final StorageDirectory directory;
     private final SegmentPreallocator segmentPreallocator;

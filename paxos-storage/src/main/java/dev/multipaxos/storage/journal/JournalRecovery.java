@@ -19,6 +19,7 @@ import dev.multipaxos.storage.format.SegmentHeader;
 import dev.multipaxos.storage.format.SegmentScan;
 import dev.multipaxos.storage.format.SlotIndex;
 import dev.multipaxos.storage.io.StorageErrors;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.SettlingVisitor;
 import dev.multipaxos.util.SettlingVisitor.Slots;
 import dev.multipaxos.util.SkippingVisitor;
@@ -29,7 +30,6 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Replays the journal batch by batch and determines where it ends.
@@ -52,7 +52,7 @@ import org.slf4j.LoggerFactory;
  * before the restart, because its key must not be used again ({@link Keyring}).
  */
 public final class JournalRecovery {
-    private static final Logger LOG = LoggerFactory.getLogger(JournalRecovery.class);
+    private static final Logger LOG = OneLineLog.of(JournalRecovery.class);
 
     private final Disk disk;
     private final StorageDirectory directory;

@@ -8,6 +8,7 @@ import dev.multipaxos.storage.format.Manifest;
 import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.storage.format.SlotIndex;
 import dev.multipaxos.storage.format.TrimPoint;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -16,7 +17,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Removes obsolete segments, oldest first. First, a manifest that no longer lists these segments is made durable. Then
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * <p>Owned by the storage thread.
  */
 public final class Trimmer {
-    private static final Logger LOG = LoggerFactory.getLogger(Trimmer.class);
+    private static final Logger LOG = OneLineLog.of(Trimmer.class);
 
     /** The group id of a trim request that applies to all groups. */
     public static final int ALL_GROUPS = 0;

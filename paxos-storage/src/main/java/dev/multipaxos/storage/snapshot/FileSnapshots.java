@@ -14,6 +14,7 @@ import dev.multipaxos.storage.format.SnapshotLayout;
 import dev.multipaxos.storage.format.SnapshotName;
 import dev.multipaxos.storage.format.SnapshotName.Kind;
 import dev.multipaxos.storage.io.StorageErrors;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
@@ -26,7 +27,6 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The snapshots in the directory of a {@code FileStorage}, one per file. A file has a temporary name until all of it is
@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * threads.
  */
 public final class FileSnapshots implements SnapshotStore {
-    private static final Logger LOG = LoggerFactory.getLogger(FileSnapshots.class);
+    private static final Logger LOG = OneLineLog.of(FileSnapshots.class);
 
     /**
      * Used instead of a chunk number when the header or the trailer could not be read, or when the file could not be

@@ -5,20 +5,20 @@ import dev.multipaxos.storage.disk.Disk;
 import dev.multipaxos.storage.disk.DiskFile;
 import dev.multipaxos.storage.format.SnapshotLayout;
 import dev.multipaxos.storage.format.SnapshotName;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reduces the copies of one snapshot to one file. A snapshot is renamed when its status changes, so a directory that
  * was copied in several passes can hold it under several names. Any of these copies may be incomplete.
  */
 final class SnapshotCopies {
-    private static final Logger LOG = LoggerFactory.getLogger(SnapshotCopies.class);
+    private static final Logger LOG = OneLineLog.of(SnapshotCopies.class);
 
     private SnapshotCopies() {}
 

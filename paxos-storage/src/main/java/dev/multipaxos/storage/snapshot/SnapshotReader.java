@@ -6,14 +6,14 @@ import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.disk.DiskFile;
 import dev.multipaxos.storage.format.SnapshotLayout;
 import dev.multipaxos.storage.io.StorageErrors;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Reads a snapshot chunk by chunk, and returns no data from a chunk whose CRC is wrong. */
 final class SnapshotReader implements SnapshotStore.Reader {
-    private static final Logger LOG = LoggerFactory.getLogger(SnapshotReader.class);
+    private static final Logger LOG = OneLineLog.of(SnapshotReader.class);
     private static final long NONE = -1;
 
     private final FileSnapshots store;

@@ -9,13 +9,13 @@ import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.storage.format.SlotIndex;
 import dev.multipaxos.storage.journal.Journal;
 import dev.multipaxos.storage.snapshot.FileSnapshots;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Compares the directory with what the running storage has written, and so notices files that another program has
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * reported like corrupt ones. The content of sealed segments is left to the scrubber. Owned by the storage thread.
  */
 public final class DirectoryCheck {
-    private static final Logger LOG = LoggerFactory.getLogger(DirectoryCheck.class);
+    private static final Logger LOG = OneLineLog.of(DirectoryCheck.class);
 
     private final StorageDirectory directory;
     private final SlotIndex index;

@@ -10,6 +10,7 @@ import dev.multipaxos.storage.format.SegmentHeader;
 import dev.multipaxos.storage.format.SlotIndex;
 import dev.multipaxos.storage.io.BackgroundThread;
 import dev.multipaxos.storage.snapshot.FileSnapshots;
+import dev.multipaxos.util.OneLineLog;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -20,7 +21,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Periodically rereads the snapshots and the sealed segments (the segments that are no longer written to), at a limited
@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * method waits for the current step to finish, but cuts short a pause between steps.
  */
 public final class Scrubber implements Closeable {
-    private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
+    private static final Logger LOG = OneLineLog.of(Scrubber.class);
 
     /** The amount read between two pauses, 256 KiB. A larger record is read in one step. */
     static final int STEP_BYTES = 256 * 1024;

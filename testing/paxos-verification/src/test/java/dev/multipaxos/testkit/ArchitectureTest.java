@@ -13,6 +13,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.lang.ArchRule;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -279,6 +280,29 @@ class ArchitectureTest {
                 .filteredOn(name -> !name.startsWith("dev.multipaxos.examples"))
                 .contains(API)
                 .isSubsetOf(exported);
+    }
+
+    /** The transport and the code that starts a node or serves its clients escape each text where they log it. */
+    @Test
+    void the_library_logs_through_a_logger_that_escapes_line_breaks() throws IOException {
+        assertThat(librarySourcesWith("LoggerFactory"))
+                .filteredOn(source -> !source.matches("paxos-transport-netty/.*|.*/runtime/startup/.*|.*/ClientService.java"))
+                .containsExactly("paxos-core/src/main/java/dev/multipaxos/util/OneLineLog.java");
+    }
+
+    /** {@return the sources that match a pattern, in the modules that applications run in production} */
+    private static List<String> librarySourcesWith(String pattern) throws IOException {
+        List<String> found = new ArrayList<>();
+        for (String module : modules()) {
+            if (module.matches("(extensions/)?paxos-(?!tools|testkit).*")) {
+                for (Path source : sources(module)) {
+                    if (!matches("(" + pattern + ")", source).isEmpty()) {
+                        found.add(ROOT.relativize(source).toString().replace(File.separatorChar, '/'));
+                    }
+                }
+            }
+        }
+        return found;
     }
 
     @Test

@@ -4,17 +4,17 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.util.Completions;
+import dev.multipaxos.util.OneLineLog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Utilities for asynchronous steps. */
 public final class Futures {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Futures.class);
+    private static final Logger LOG = OneLineLog.of(Futures.class);
 
     private static final int WINDOW = 256;
 

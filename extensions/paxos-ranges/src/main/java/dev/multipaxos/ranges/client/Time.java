@@ -7,6 +7,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.Timing;
 import dev.multipaxos.ranges.RangesException;
 import dev.multipaxos.ranges.proto.RangesProto.Interval;
+import dev.multipaxos.util.OneLineLog;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.concurrent.CompletableFuture;
@@ -14,7 +15,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A client's source of time. It never uses the local wall clock directly. It either uses a bounded clock, or reads the
@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Time {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Time.class);
+    private static final Logger LOG = OneLineLog.of(Time.class);
 
     /**
      * With correct clocks, a timestamp is ahead of real time by at most twice the largest error bound plus a round

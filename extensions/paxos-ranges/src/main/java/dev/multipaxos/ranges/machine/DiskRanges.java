@@ -11,6 +11,7 @@ import dev.multipaxos.ranges.RangeStore;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.StoreOwner;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,7 +25,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The replicas that one host keeps in a {@link RangeStore}. They share the store and a cache budget. Thread-safe. */
 public final class DiskRanges implements StoreFactory<ManagedStateMachine<Request, Response>>, AutoCloseable {
@@ -32,7 +32,7 @@ public final class DiskRanges implements StoreFactory<ManagedStateMachine<Reques
     /** The interval at which {@link #tick} must be called. */
     public static final Duration TICK = Duration.ofSeconds(1);
 
-    private static final Logger LOG = LoggerFactory.getLogger(DiskRanges.class);
+    private static final Logger LOG = OneLineLog.of(DiskRanges.class);
     private static final int FORMAT = 1;
 
     // The key of each row starts with the number of its replica. These numbers are positive, so the rows of all

@@ -6,6 +6,7 @@ import dev.multipaxos.ranges.client.Groups;
 import dev.multipaxos.ranges.proto.RangesProto.Claim;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.wire.GroupNames;
+import dev.multipaxos.util.OneLineLog;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +17,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Stops the ranges on a host from growing once they together reach the host's heap limit for range data. A follower
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class HeapGuard {
 
-    private static final Logger LOG = LoggerFactory.getLogger(HeapGuard.class);
+    private static final Logger LOG = OneLineLog.of(HeapGuard.class);
     private static final long RENEW_NANOS = 3_000_000_000L;
 
     private record Size(long bytes, long overwritten) {}

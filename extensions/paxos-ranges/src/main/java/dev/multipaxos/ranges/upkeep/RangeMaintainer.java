@@ -16,13 +16,13 @@ import dev.multipaxos.ranges.proto.RangesProto.Summary;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Span;
 import dev.multipaxos.util.Completions;
+import dev.multipaxos.util.OneLineLog;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Maintains one range while this host leads it: finishes abandoned transactions, triggers the collection of old
@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  */
 final class RangeMaintainer {
 
-    private static final Logger LOG = LoggerFactory.getLogger(RangeMaintainer.class);
+    private static final Logger LOG = OneLineLog.of(RangeMaintainer.class);
 
     /** The interval at which an idle range's clock is advanced while the range has old versions. */
     private static final long CLOCK_ADVANCE_NANOS = 5_000_000_000L;

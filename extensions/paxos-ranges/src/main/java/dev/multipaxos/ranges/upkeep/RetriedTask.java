@@ -3,12 +3,12 @@ package dev.multipaxos.ranges.upkeep;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.ranges.client.Futures;
 import dev.multipaxos.util.Completions;
+import dev.multipaxos.util.OneLineLog;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A background task. After the task has completed or failed, a later maintenance tick starts it again. Only one thread
@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  */
 final class RetriedTask {
 
-    private static final Logger LOG = LoggerFactory.getLogger(RetriedTask.class);
+    private static final Logger LOG = OneLineLog.of(RetriedTask.class);
 
     /** A task is a problem after this many consecutive failures, like the library's other background work. */
     private static final int FAILURES_REPORTED = 5;

@@ -18,11 +18,11 @@ import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.proto.RangesProto.Summary;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Span;
+import dev.multipaxos.util.OneLineLog;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Decides when a range splits, and when it merges into the preceding range. A step that fails stays due, so that the
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  */
 final class SplitMergePolicy {
 
-    private static final Logger LOG = LoggerFactory.getLogger(SplitMergePolicy.class);
+    private static final Logger LOG = OneLineLog.of(SplitMergePolicy.class);
 
     /** If an oversized range has not split, the search for a split point is repeated at this interval. */
     private static final long MIDDLE_EVERY_NANOS = 10_000_000_000L;

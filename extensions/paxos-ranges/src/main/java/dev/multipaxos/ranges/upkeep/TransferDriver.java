@@ -19,13 +19,13 @@ import dev.multipaxos.ranges.proto.RangesProto.Transfer;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Span;
 import dev.multipaxos.util.Completions;
+import dev.multipaxos.util.OneLineLog;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Carries out the remaining steps of a transfer, which moves keys from one range to another ({@code
@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  */
 final class TransferDriver {
 
-    private static final Logger LOG = LoggerFactory.getLogger(TransferDriver.class);
+    private static final Logger LOG = OneLineLog.of(TransferDriver.class);
 
     /**
      * Keys are copied in rounds. Once a round copies fewer bytes than this, or after ROUNDS_MAX rounds, the keys are

@@ -8,13 +8,13 @@ import dev.multipaxos.sql.proto.SqlProto.Step;
 import dev.multipaxos.sql.sqlite.Cells;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.store.CrashPoints;
+import dev.multipaxos.util.OneLineLog;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Decides in log order whether a transaction may commit, and applies its writes. The command holds the rows that the
@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * command, the rows, the schema, and the slot of each table's last change.
  */
 final class Certification {
-    private static final Logger LOG = LoggerFactory.getLogger(Certification.class);
+    private static final Logger LOG = OneLineLog.of(Certification.class);
 
     private final Statements statements;
     private final LastChanges lastChanges;

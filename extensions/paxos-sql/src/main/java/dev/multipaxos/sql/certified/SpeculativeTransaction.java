@@ -6,6 +6,7 @@ import dev.multipaxos.sql.proto.SqlProto.Result;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.text.SqlText;
+import dev.multipaxos.util.OneLineLog;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.HashSet;
@@ -14,7 +15,6 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteConnection;
 import org.sqlite.core.DB;
 
@@ -24,7 +24,7 @@ import org.sqlite.core.DB;
  * command that is replicated.
  */
 public final class SpeculativeTransaction {
-    private static final Logger LOG = LoggerFactory.getLogger(SpeculativeTransaction.class);
+    private static final Logger LOG = OneLineLog.of(SpeculativeTransaction.class);
     private static final int CACHED_BYTES_MAX = 16 << 10;
     private static final int OBJECT_BYTES = 40;
 

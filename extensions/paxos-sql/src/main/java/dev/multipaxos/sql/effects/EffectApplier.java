@@ -14,6 +14,7 @@ import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.sqlite.StatementCache;
 import dev.multipaxos.sql.text.ParsedStatement;
 import dev.multipaxos.sql.text.SqlText;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -27,7 +28,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.sqlite.ProgressHandler;
 
 /**
@@ -36,7 +36,7 @@ import org.sqlite.ProgressHandler;
  * the effects already contain their results. One thread at a time uses an instance.
  */
 public final class EffectApplier {
-    private static final Logger LOG = LoggerFactory.getLogger(EffectApplier.class);
+    private static final Logger LOG = OneLineLog.of(EffectApplier.class);
 
     /**
      * How long a receipt is kept, measured by the timestamps in the log. This is far longer than any caller retries.

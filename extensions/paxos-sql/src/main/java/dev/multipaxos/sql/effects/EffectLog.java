@@ -7,6 +7,7 @@ import dev.multipaxos.sql.proto.SqlProto.Effect;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.sqlite.SqlLimits;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -15,14 +16,13 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The encoded effects of one batch of transactions. A large batch overflows into a temporary file. One thread at a time
  * uses an instance.
  */
 public final class EffectLog implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(EffectLog.class);
+    private static final Logger LOG = OneLineLog.of(EffectLog.class);
     private static final int BUFFER_BYTES_MAX = 2 << 20;
 
     private final Path overflowFile;

@@ -8,6 +8,7 @@ import dev.multipaxos.sql.session.RetryTimer;
 import dev.multipaxos.sql.session.Session;
 import dev.multipaxos.sql.session.Sessions;
 import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.util.OneLineLog;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -19,14 +20,13 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Makes a session safe for JDBC: runs one call at a time, translates failures, enforces the network timeout, and lets
  * other threads cancel a call or close the session.
  */
 final class GuardedSession {
-    private static final Logger LOG = LoggerFactory.getLogger(GuardedSession.class);
+    private static final Logger LOG = OneLineLog.of(GuardedSession.class);
     private static final long CANCEL_INTERVAL_MILLIS = 50;
 
     private final Sessions sessions;

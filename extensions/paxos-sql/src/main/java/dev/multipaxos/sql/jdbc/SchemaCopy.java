@@ -3,12 +3,12 @@ package dev.multipaxos.sql.jdbc;
 import dev.multipaxos.sql.proto.SqlProto.Row;
 import dev.multipaxos.sql.sqlite.NativeLibrary;
 import dev.multipaxos.sql.sqlite.SqlFunctions;
+import dev.multipaxos.util.OneLineLog;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteConfig;
 
 /**
@@ -86,7 +86,7 @@ final class SchemaCopy implements AutoCloseable {
         try {
             discard();
         } catch (SQLException e) {
-            LoggerFactory.getLogger(SchemaCopy.class).warn("cannot close the copy of the schema", e);
+            OneLineLog.of(SchemaCopy.class).warn("cannot close the copy of the schema", e);
         }
     }
 }

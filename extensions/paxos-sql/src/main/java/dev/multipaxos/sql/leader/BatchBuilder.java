@@ -13,6 +13,7 @@ import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.session.History;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.util.OneLineLog;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -26,7 +27,6 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Grants the write lock to one transaction at a time, and collects the finished transactions in a batch, which is
@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * replayed in the next batch ({@link StepRunner}).
  */
 final class BatchBuilder {
-    private static final Logger LOG = LoggerFactory.getLogger(BatchBuilder.class);
+    private static final Logger LOG = OneLineLog.of(BatchBuilder.class);
 
     /**
      * How long the lock holder may be idle while finished transactions in its batch wait to commit. The holder is then

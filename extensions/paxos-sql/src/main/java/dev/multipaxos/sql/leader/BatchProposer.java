@@ -10,6 +10,7 @@ import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -20,7 +21,6 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Proposes a batch of executed transactions, and responds to those transactions once the outcome is known. The proposal
@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * once the members have finished that work.
  */
 final class BatchProposer {
-    private static final Logger LOG = LoggerFactory.getLogger(BatchProposer.class);
+    private static final Logger LOG = OneLineLog.of(BatchProposer.class);
     private static final int HEADER_BYTES = 96; // the fields of a command other than the effects
     private static final int CHUNK_BYTES_MAX = 1 << 20;
     private static final int CHUNKS_IN_FLIGHT = 4;

@@ -6,6 +6,7 @@ import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Upgrade;
 import dev.multipaxos.sql.session.Endpoint;
 import dev.multipaxos.sql.text.SqlText;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.Threads;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,7 +23,6 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Executes the cluster's transactions while this member leads, and proposes their changes in batches, one batch at a
@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * discarded. This happens only if another member's batch was chosen.
  */
 public final class Sequencer implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(Sequencer.class);
+    private static final Logger LOG = OneLineLog.of(Sequencer.class);
     private static final long BUSY_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long IDLE_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 

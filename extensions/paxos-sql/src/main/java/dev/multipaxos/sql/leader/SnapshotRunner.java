@@ -11,19 +11,19 @@ import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.session.Endpoint;
 import dev.multipaxos.sql.sqlite.HeapBudget;
 import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.util.OneLineLog;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs the queries of one transaction on a linearizable snapshot of this member's database. The methods are guarded by
  * the mutex of the {@link Sequencer} and do not block. They queue tasks, which an executor runs one after the other.
  */
 final class SnapshotRunner {
-    private static final Logger LOG = LoggerFactory.getLogger(SnapshotRunner.class);
+    private static final Logger LOG = OneLineLog.of(SnapshotRunner.class);
     private static final Statement NO_OP =
             Statement.newBuilder().setSql("SELECT 1").setQuery(true).build();
 

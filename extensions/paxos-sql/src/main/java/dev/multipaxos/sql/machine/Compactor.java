@@ -11,6 +11,7 @@ import dev.multipaxos.sql.store.IncrementalVacuum;
 import dev.multipaxos.sql.store.PageUsage;
 import dev.multipaxos.sql.store.RebuildPolicy;
 import dev.multipaxos.sql.store.Supervisor;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.Threads;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,7 +22,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps this member's database file small, on the thread {@code paxos-sql-compact}. Each round does the following:
@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * switch durable stops the member.
  */
 final class Compactor implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(Compactor.class);
+    private static final Logger LOG = OneLineLog.of(Compactor.class);
     private static final long EXPIRY_NANOS = TimeUnit.HOURS.toNanos(1);
     private static final long PAGE_BYTES = 4_096;
     private static final long BUSY_FREE_PAGES = 256; // While writes continue, fewer free pages are left for reuse.

@@ -12,6 +12,7 @@ import dev.multipaxos.sql.store.DatabaseFiles;
 import dev.multipaxos.sql.store.LibraryTables;
 import dev.multipaxos.sql.store.Readers;
 import dev.multipaxos.sql.store.Supervisor;
+import dev.multipaxos.util.OneLineLog;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,7 +28,6 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteConnection;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.core.DB;
@@ -38,7 +38,7 @@ import org.sqlite.core.DB;
  * {@link Dump}, which members of earlier versions can read.
  */
 final class Snapshots {
-    private static final Logger LOG = LoggerFactory.getLogger(Snapshots.class);
+    private static final Logger LOG = OneLineLog.of(Snapshots.class);
     // By default, a backup gives up on a member that has written nothing for ten minutes.
     private static final Duration COMPACTION_MAX = Duration.ofMinutes(5);
     // A snapshot fails before it leaves less free space, because a member stops if it cannot apply a slot.

@@ -6,6 +6,7 @@ import dev.multipaxos.sql.leader.Sequencer;
 import dev.multipaxos.sql.proto.SqlProto.Batch;
 import dev.multipaxos.sql.proto.SqlProto.Chunk;
 import dev.multipaxos.sql.store.CrashPoints;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.Threads;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -14,7 +15,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One attempt to apply the chunks of a batch before its last command arrives. The attempt's thread takes the database
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * <p>The attempt uses the apply thread's connection. The apply thread must not use it until the attempt has ended.
  */
 final class SpeculativeApply {
-    private static final Logger LOG = LoggerFactory.getLogger(SpeculativeApply.class);
+    private static final Logger LOG = OneLineLog.of(SpeculativeApply.class);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     private final long id;

@@ -7,6 +7,7 @@ import dev.multipaxos.sql.proto.SqlProto.Chunk;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.sqlite.StatementCache;
 import dev.multipaxos.sql.store.DatabaseFiles;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.OwnerOnly;
 import dev.multipaxos.util.Threads;
 import java.io.IOException;
@@ -21,7 +22,6 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The chunks that have arrived since the last batch was applied, in a temporary file. The file is never synced, and the
@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Thread-safe. A failure of the file is an {@link UncheckedIOException}.
  */
 final class StagedChunks {
-    private static final Logger LOG = LoggerFactory.getLogger(StagedChunks.class);
+    private static final Logger LOG = OneLineLog.of(StagedChunks.class);
 
     /** A larger file is deleted in the background, because the file system needs time to free its blocks. */
     private static final long SMALL_FILE_BYTES = 16 << 20;

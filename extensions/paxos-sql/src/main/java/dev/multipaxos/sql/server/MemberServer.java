@@ -26,6 +26,7 @@ import dev.multipaxos.sql.session.RetryTimer;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.sqlite.SqlLimits;
 import dev.multipaxos.sql.store.Readers;
+import dev.multipaxos.util.OneLineLog;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -38,7 +39,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One member's server, which handles the sessions of this process and the calls of other processes. Writes go to the
@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * this process runs on the caller's thread, and a read from another process runs on a thread pool.
  */
 public final class MemberServer implements Endpoint, AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(MemberServer.class);
+    private static final Logger LOG = OneLineLog.of(MemberServer.class);
     private static final int READ_THREADS = 32;
 
     /** The parts of the state machine that the server uses. */

@@ -18,6 +18,7 @@ import dev.multipaxos.sql.store.ReadingConnection;
 import dev.multipaxos.sql.text.NestingDepth;
 import dev.multipaxos.sql.text.ParsedStatement;
 import dev.multipaxos.sql.text.SqlText;
+import dev.multipaxos.util.OneLineLog;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
@@ -28,14 +29,13 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Executes the reads of one caller on read-only SQLite connections, and holds that caller's cursors and snapshot. The
  * reads run on the calling thread.
  */
 final class ReadServer implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(ReadServer.class);
+    private static final Logger LOG = OneLineLog.of(ReadServer.class);
     private static final int PAGE_BYTES = 256 << 10;
     private static final int CURSORS_MAX = 256;
     private static final Response LOST =

@@ -7,10 +7,10 @@ import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.text.ParsedStatement;
+import dev.multipaxos.util.OneLineLog;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
-import org.slf4j.LoggerFactory;
 
 /**
  * The client side of a transaction that runs on the leader. If the leader loses the transaction, for example in a
@@ -188,7 +188,7 @@ final class LeaderTransaction {
                 Write write = next().setEnd(Write.End.ABANDON).build();
                 new RetryTimer(retryTimeout).attempt(() -> channel.write(write));
             } catch (PaxosException e) {
-                LoggerFactory.getLogger(LeaderTransaction.class).debug("cannot release the write lock", e);
+                OneLineLog.of(LeaderTransaction.class).debug("cannot release the write lock", e);
             }
         }
         open = false;

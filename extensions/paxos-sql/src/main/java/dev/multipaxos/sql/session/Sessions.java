@@ -1,12 +1,12 @@
 package dev.multipaxos.sql.session;
 
 import dev.multipaxos.sql.text.Pragmas;
+import dev.multipaxos.util.OneLineLog;
 import java.security.SecureRandom;
 import java.util.Deque;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
-import org.slf4j.LoggerFactory;
 
 /**
  * Opens sessions on an endpoint. Thread-safe. Each session identifies itself with a caller id, and the database keeps a
@@ -62,7 +62,7 @@ public final class Sessions {
     /** Logs the warning about an ignored pragma, once for each of SQLite's pragmas and once for all unknown names. */
     public void logIgnored(String pragma, String warning) {
         if (loggedPragmas.add(Pragmas.isKnown(pragma) ? pragma : "")) {
-            LoggerFactory.getLogger(Sessions.class).warn("{}", warning);
+            OneLineLog.of(Sessions.class).warn("{}", warning);
         }
     }
 }

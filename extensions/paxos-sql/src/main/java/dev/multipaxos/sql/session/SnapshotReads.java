@@ -7,16 +7,16 @@ import dev.multipaxos.sql.proto.SqlProto.Read;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.util.OneLineLog;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The client side of a session's reads, which run on snapshots and take no lock. */
 final class SnapshotReads {
-    private static final Logger LOG = LoggerFactory.getLogger(SnapshotReads.class);
+    private static final Logger LOG = OneLineLog.of(SnapshotReads.class);
 
     private final Sessions.Caller caller;
     private final Duration retryTimeout;

@@ -1,9 +1,9 @@
 package dev.multipaxos.sql.sqlite;
 
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.UnpackDirectory;
 import java.nio.file.Path;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteJDBCLoader;
 
 /**
@@ -11,7 +11,7 @@ import org.sqlite.SQLiteJDBCLoader;
  * at a normal exit, so every killed process would leave one behind.
  */
 public final class NativeLibrary {
-    private static final Logger LOG = LoggerFactory.getLogger(NativeLibrary.class);
+    private static final Logger LOG = OneLineLog.of(NativeLibrary.class);
     private static final String UNPACK_PROPERTY = "org.sqlite.tmpdir";
 
     private static boolean hasTried; // guarded by SQLiteJDBCLoader.class

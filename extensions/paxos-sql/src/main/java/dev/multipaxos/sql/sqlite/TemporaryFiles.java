@@ -1,5 +1,6 @@
 package dev.multipaxos.sql.sqlite;
 
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,7 +12,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps SQLite's temporary files (statement journals and sorted runs) in the directory of a database. The system's
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * guards all state.
  */
 public final class TemporaryFiles implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(TemporaryFiles.class);
+    private static final Logger LOG = OneLineLog.of(TemporaryFiles.class);
     private static final List<TemporaryFiles> OPEN = new ArrayList<>();
     private static String configured = ""; // the value that this class set last
 

@@ -1,6 +1,7 @@
 package dev.multipaxos.sql.store;
 
 import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.Threads;
 import java.io.IOException;
 import java.io.SyncFailedException;
@@ -16,7 +17,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Makes committed slots durable on a background thread, because commits do not fsync. A slot is durable once SQLite's
@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * success.
  */
 public final class Checkpoints {
-    private static final Logger LOG = LoggerFactory.getLogger(Checkpoints.class);
+    private static final Logger LOG = OneLineLog.of(Checkpoints.class);
     public static final long INTERVAL_NANOS = 1_000_000_000L;
     private static final long WAL_BYTES_MAX = 64 << 20; // the size above which the WAL is truncated
     // The apply thread postpones truncating the WAL if at least this many pages remain to be copied.

@@ -3,6 +3,7 @@ package dev.multipaxos.sql.store;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.text.SqlText;
 import dev.multipaxos.util.Directories;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
 import java.io.SyncFailedException;
@@ -20,7 +21,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Tracks which file in a directory is the database. Another member's snapshot, or a rebuilt database, is a file with a
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * an old file's leftover write-ahead log to a new file of the same name.
  */
 public final class DatabaseFiles {
-    private static final Logger LOG = LoggerFactory.getLogger(DatabaseFiles.class);
+    private static final Logger LOG = OneLineLog.of(DatabaseFiles.class);
     private static final String CURRENT = "CURRENT";
     private static final String NEXT = CURRENT + ".next";
     private static final String PREFIX = "db-";

@@ -3,6 +3,7 @@ package dev.multipaxos.sql.store;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.util.OneLineLog;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -18,7 +19,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A pool of read-only connections that run concurrently with the writer. Each reader sees the database as it was when
@@ -33,7 +33,7 @@ public final class Readers {
      */
     public static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-    private static final Logger LOG = LoggerFactory.getLogger(Readers.class);
+    private static final Logger LOG = OneLineLog.of(Readers.class);
     private static final int KEPT = 8;
 
     /** A connection that is borrowed from the pool. It sees one snapshot of the database until it is closed. */

@@ -11,6 +11,7 @@ import dev.multipaxos.sql.session.Sessions;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.text.MigrationScript;
 import dev.multipaxos.sql.text.ParsedStatement;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,14 +19,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Copies a SQLite file into an empty cluster. The import is one transaction that is recorded as a migration, so it
  * happens once, however many members attempt it.
  */
 public final class Importer implements CopyTarget {
-    private static final Logger LOG = LoggerFactory.getLogger(Importer.class);
+    private static final Logger LOG = OneLineLog.of(Importer.class);
     private static final Duration RETRY_DELAY = Duration.ofMillis(200);
     private static final Migrate MIGRATION = Migrate.newBuilder()
             .setId(ParsedStatement.RESERVED + "import")

@@ -1,8 +1,8 @@
 package dev.multipaxos.runtime.host.catalog;
 
+import dev.multipaxos.util.OneLineLog;
 import java.util.List;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Checks whether the groups have enough replicas and are spread over the zones ({@link PlacementSurvey}). The check is
@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class PlacementMonitor {
 
-    private static final Logger LOG = LoggerFactory.getLogger(PlacementMonitor.class);
+    private static final Logger LOG = OneLineLog.of(PlacementMonitor.class);
     private static final long INTERVAL_NANOS = 1_000_000_000;
 
     /** A problem is logged if it lasts this long. Shorter ones are normal while hosts join or groups move. */

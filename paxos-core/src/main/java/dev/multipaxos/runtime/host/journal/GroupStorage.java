@@ -9,6 +9,7 @@ import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.SettlingVisitor;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.Requirement;
@@ -20,7 +21,6 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One group's part of a {@link SharedJournal}. The group's node uses this part as its {@link DurableStorage}. Some of
@@ -52,7 +52,7 @@ public final class GroupStorage implements DurableStorage {
 
     static final int READ_BYTES = 1 << 20;
 
-    private static final Logger LOG = LoggerFactory.getLogger(GroupStorage.class);
+    private static final Logger LOG = OneLineLog.of(GroupStorage.class);
 
     private final SharedJournal journal;
     private final int number;
