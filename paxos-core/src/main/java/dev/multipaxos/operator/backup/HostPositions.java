@@ -50,7 +50,9 @@ final class HostPositions {
 
     private void survey() throws IOException {
         Map<Integer, String> found = new TreeMap<>();
+        Set<Integer> listed = new HashSet<>();
         for (ClusterSurvey.Entry host : probe.survey(id -> false, false).members()) {
+            listed.add(host.id());
             if (!host.reachedAt().isEmpty()) {
                 found.put(host.id(), host.reachedAt());
             }
@@ -61,6 +63,8 @@ final class HostPositions {
         addresses = found;
         latest.keySet().retainAll(found.keySet());
         pending.keySet().retainAll(found.keySet());
+        failures.keySet().retainAll(listed);
+        witnesses.retainAll(listed);
         surveyedNanos = System.nanoTime();
     }
 

@@ -1,5 +1,6 @@
 package dev.multipaxos.operator.backup;
 
+import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.operator.ClusterSurvey.Entry;
 import dev.multipaxos.operator.FollowListener;
@@ -77,6 +78,9 @@ final class LogSource {
         if (member != null) {
             abandoned.remove((Integer) member.id());
             abandoned.add(member.id());
+            if (abandoned.size() > Membership.MEMBERS_MAX) { // The list must not grow with each replaced member.
+                abandoned.remove(0);
+            }
             member = null;
         }
     }

@@ -19,6 +19,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -96,8 +97,10 @@ public final class ServiceRequestHandler {
         disconnections.computeIfPresent(node, (unused, last) -> last.isDone() ? null : last);
     }
 
-    public void onDisconnected(int node) {
+    /** Handles the end of a connection, and forgets the ended connections of all removed members. */
+    public void onDisconnected(int node, IntPredicate isRemoved) {
         disconnection(node).complete(null);
+        disconnections.entrySet().removeIf(last -> last.getValue().isDone() && isRemoved.test(last.getKey()));
     }
 
     /** Queues a request for the apply thread, which skips it if it has ended by then. */

@@ -210,7 +210,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
             parts.listener().peerConnected(peer.node());
         } else {
             parts.network().onDisconnected(peer.node());
-            parts.serviceRequests().onDisconnected(peer.node());
+            parts.serviceRequests().onDisconnected(peer.node(), parts.replica().register()::isRemoved);
             parts.listener().peerDisconnected(peer.node());
         }
     }

@@ -132,8 +132,8 @@ final class PeerMessageDispatcher implements PeerFrames {
                 parts.storage().note(record, replica.promised());
             }
             return true;
-        } else if (handshake.awaitsDisk(sender)) {
-            refused.incrementAndGet(); // a brief, normal condition, so it is not logged
+        } else if (handshake.awaitsDisk(sender) || replica.register().isRemoved(sender)) {
+            refused.incrementAndGet(); // brief, normal conditions, so they are not logged
         } else {
             refuse(problem);
         }

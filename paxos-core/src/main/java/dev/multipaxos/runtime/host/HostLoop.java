@@ -137,7 +137,9 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
         this.slotPaths = new SlotPaths(catalogMember.network().handshake());
         this.window = new ProposalWindow(parts.mailbox()::poke, parts.timing(), nowNanos);
         this.sharedWindows = new SharedWindows(
-                parts.catalogNode().identity().node(), catalogMember.network().links());
+                parts.catalogNode().identity().node(),
+                catalogMember.network().links(),
+                host -> parts.catalogNode().replica().register().isRemoved(host));
         this.tickScheduler = new TickScheduler(parts.time(), parts.timing());
         this.groupReconciler = new GroupReconciler(this, parts);
         this.catalog = new CatalogDriver(this, parts);

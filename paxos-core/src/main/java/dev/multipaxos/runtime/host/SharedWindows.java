@@ -8,6 +8,7 @@ import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntPredicate;
 
 /**
  * Holds one {@link SharedWindow} for each set of hosts on which groups have their other replicas. Groups with the same
@@ -16,12 +17,14 @@ import java.util.Map;
 final class SharedWindows {
     private final int self;
     private final PeerLinks links;
+    private final IntPredicate isRemoved;
     private final Map<List<Integer>, SharedWindow> all = new HashMap<>();
     private final ArrayDeque<SharedWindow> active = new ArrayDeque<>();
 
-    SharedWindows(int self, PeerLinks links) {
+    SharedWindows(int self, PeerLinks links, IntPredicate isRemoved) {
         this.self = self;
         this.links = links;
+        this.isRemoved = isRemoved;
     }
 
     SharedWindow of(GroupEntry entry) {
@@ -30,6 +33,9 @@ final class SharedWindows {
                 .filter(host -> host != self)
                 .sorted()
                 .toList();
+        if (!all.containsKey(others)) { // The groups that still use a dropped window keep it until they move.
+            all.keySet().removeIf(hosts -> hosts.stream().anyMatch(isRemoved::test));
+        }
         return all.computeIfAbsent(
                 others,
                 hosts -> new SharedWindow(

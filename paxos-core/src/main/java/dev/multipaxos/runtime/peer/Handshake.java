@@ -18,9 +18,9 @@ import dev.multipaxos.wire.peer.Hello.Cause;
 import dev.multipaxos.wire.peer.HelloCodec;
 import dev.multipaxos.wire.stored.PeerStorageRecord;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -80,6 +80,14 @@ public final class Handshake {
     }
 
     /**
+     * Forgets the storages of the removed members that are not connected. No handshake can admit them again. Their pins
+     * stay in the journal, because a restart may begin with a membership from before their removal.
+     */
+    public void forgetRemoved(IntPredicate isConnected) {
+        storages.keySet().removeIf(node -> members.isRemoved(node) && !isConnected.test(node));
+    }
+
+    /**
      * Records that a peer's pin is durable. Ignores pins that belong to another cluster. Such pins were made before
      * this data directory was bootstrapped again.
      */
@@ -114,8 +122,11 @@ public final class Handshake {
      */
     public void borrow(int node, Handshake judge, int host) {
         borrows = true;
-        storages.put(node, Objects.requireNonNull(judge.storages.get(host), "the peer's host has not been admitted"));
-        noteLagging();
+        KnownStorage storage = judge.storages.get(host);
+        if (storage != null) { // Otherwise the host was removed and has left.
+            storages.put(node, storage);
+            noteLagging();
+        }
     }
 
     /** {@return whether a peer's storage is known but its pin is not durable yet} */

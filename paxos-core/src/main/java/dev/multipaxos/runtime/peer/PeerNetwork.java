@@ -59,6 +59,7 @@ public final class PeerNetwork {
     public void onDisconnected(int node) {
         links().onDisconnected(node);
         addresses.lost(node);
+        handshake.forgetRemoved(this::isConnected);
     }
 
     /** See {@link PeerLinks#onProbe}. */
@@ -69,6 +70,7 @@ public final class PeerNetwork {
     /** Handles a membership change. */
     public void follow(Register register) {
         handshake.follow(register);
+        handshake.forgetRemoved(this::isConnected);
         addresses.follow(register, connected());
     }
 

@@ -125,6 +125,7 @@ final class SnapshotReceiver {
         if (id.slot() < lowestUseful || id.slot() <= executed || isAvoided(from, id, nowNanos)) {
             return;
         }
+        offers.values().removeIf(old -> nowNanos - old.heardNanos() >= OFFER_NANOS_MAX); // Its member may be gone.
         offers.put(from, new Offered(id, nowNanos));
         boolean isOfHost = HostedSnapshots.isHosted(store) || group == BootstrapConfig.CATALOG;
         boolean isCheap = atOnce || (isOfHost && id.bytes() <= HostedSnapshots.SMALL_BYTES_MAX);

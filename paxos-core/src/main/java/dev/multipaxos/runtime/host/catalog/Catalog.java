@@ -175,7 +175,8 @@ public final class Catalog {
         version.incrementAndGet();
         moves.addAndGet(group.isMoving() || group.ending() ? sign : 0);
         for (Placement placement : group.placements()) {
-            (placement.leaving() || group.ending() ? leaving : staying).merge(placement.host(), sign, Integer::sum);
+            (placement.leaving() || group.ending() ? leaving : staying)
+                    .merge(placement.host(), sign, (was, more) -> was + more == 0 ? null : was + more);
         }
     }
 
