@@ -1,7 +1,7 @@
 package dev.multipaxos.work;
 
 import dev.multipaxos.PaxosException;
-import java.util.concurrent.CompletableFuture;
+import dev.multipaxos.util.Delays;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -65,8 +65,7 @@ public interface WorkScope {
 
     /** Runs a task later. The task must not block. The simulator overrides this method. */
     default void schedule(long delayMillis, Runnable task) {
-        CompletableFuture.delayedExecutor(delayMillis, TimeUnit.MILLISECONDS, Runnable::run)
-                .execute(task);
+        Delays.executor(delayMillis, TimeUnit.MILLISECONDS, Runnable::run).execute(task);
     }
 
     /** Runs a task on a new daemon thread. The simulator overrides this method. */

@@ -1,5 +1,6 @@
 package dev.multipaxos.live;
 
+import dev.multipaxos.util.Delays;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -57,7 +58,7 @@ final class OtherPages {
     }
 
     private CompletableFuture<MemberPageResponse> fetch(PageAddress page, String target) {
-        return locate(page)
+        CompletableFuture<MemberPageResponse> response = locate(page)
                 .thenApply(pageAddress -> HttpRequest.newBuilder(pageAddress.uri(target))
                         .timeout(TIMEOUT)
                         .build())
@@ -65,8 +66,9 @@ final class OtherPages {
                 .thenApply(reply -> reply.statusCode() == 200
                         ? new MemberPageResponse(page.toString(), reply.body(), "")
                         : new MemberPageResponse(
-                                page.toString(), "", "the page responded with status " + reply.statusCode()))
-                .completeOnTimeout(
+                                page.toString(), "", "the page responded with status " + reply.statusCode()));
+        return Delays.completeOnTimeout(
+                        response,
                         new MemberPageResponse(page.toString(), "", "no response within a second"),
                         TIMEOUT.toMillis(),
                         TimeUnit.MILLISECONDS)

@@ -2,6 +2,7 @@ package dev.multipaxos.locks;
 
 import dev.multipaxos.Watch;
 import dev.multipaxos.util.Completions;
+import dev.multipaxos.util.Delays;
 import dev.multipaxos.wire.locks.LockReply;
 import dev.multipaxos.wire.locks.LockRequest;
 import dev.multipaxos.wire.locks.LockRequest.Kind;
@@ -42,7 +43,7 @@ final class HolderWatch implements Watch {
             if (failure == null) {
                 onHolder(token, holder);
             } else if (LockChannel.isTransient(failure)) {
-                CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
+                Delays.executor(RETRY_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
                         .execute(() -> poll(token));
             } else {
                 ended.completeExceptionally(Completions.unwrap(failure));

@@ -2,13 +2,13 @@ package dev.multipaxos.micrometer;
 
 import dev.multipaxos.CursorStatus;
 import dev.multipaxos.NodeStatus;
+import dev.multipaxos.util.Delays;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Tags;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
@@ -49,8 +49,7 @@ final class CursorGauges {
         if (isEnded || status.role() == NodeStatus.Role.STOPPED) {
             return;
         }
-        CompletableFuture.delayedExecutor(interval.toMillis(), TimeUnit.MILLISECONDS)
-                .execute(() -> refresh(source.status()));
+        Delays.executor(interval.toMillis(), TimeUnit.MILLISECONDS).execute(() -> refresh(source.status()));
         List<String> names =
                 status.log().cursors().stream().map(CursorStatus::name).toList();
         gauges.forEach((name, meters) -> {

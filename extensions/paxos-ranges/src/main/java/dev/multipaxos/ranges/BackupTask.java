@@ -14,6 +14,7 @@ import dev.multipaxos.ranges.proto.BackupProto.Section;
 import dev.multipaxos.ranges.proto.RangesProto.Route;
 import dev.multipaxos.ranges.wire.Span;
 import dev.multipaxos.util.Completions;
+import dev.multipaxos.util.Delays;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -171,9 +172,11 @@ final class BackupTask implements AutoCloseable {
     /** Releases the pins. The wait lets a program close its client right after the backup, even on a slow link. */
     @Override
     public void close() {
-        pins.release()
-                .handle((released, failure) -> true)
-                .completeOnTimeout(false, RELEASE_SECONDS_MAX, TimeUnit.SECONDS)
+        Delays.completeOnTimeout(
+                        pins.release().handle((released, failure) -> true),
+                        false,
+                        RELEASE_SECONDS_MAX,
+                        TimeUnit.SECONDS)
                 .join();
     }
 }

@@ -12,6 +12,7 @@ import dev.multipaxos.ranges.client.RangeClient;
 import dev.multipaxos.ranges.client.SnapshotRead;
 import dev.multipaxos.transport.netty.HostClient;
 import dev.multipaxos.transport.netty.Tls;
+import dev.multipaxos.util.Delays;
 import dev.multipaxos.util.OutOfLine;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -421,9 +422,11 @@ public final class Ranges implements AutoCloseable {
      */
     @Override
     public void close() {
-        client.finished()
-                .exceptionally(failure -> null)
-                .completeOnTimeout(null, CLOSE_MILLIS, TimeUnit.MILLISECONDS)
+        Delays.completeOnTimeout(
+                        client.finished().handle((finished, failure) -> true),
+                        false,
+                        CLOSE_MILLIS,
+                        TimeUnit.MILLISECONDS)
                 .join();
         groups.close();
     }

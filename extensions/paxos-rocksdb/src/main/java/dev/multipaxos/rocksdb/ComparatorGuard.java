@@ -1,6 +1,7 @@
 package dev.multipaxos.rocksdb;
 
 import dev.multipaxos.StoreFailedException;
+import dev.multipaxos.util.Delays;
 import dev.multipaxos.util.OneLineLog;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -223,7 +224,8 @@ final class ComparatorGuard implements AutoCloseable {
     }
 
     private void cancelOnceOpen() {
-        CompletableFuture<?> unused = cancelled.completeOnTimeout(false, CANCEL_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        CompletableFuture<?> unused =
+                Delays.completeOnTimeout(cancelled, false, CANCEL_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         unused = database.thenRun(this::stopBackgroundWork);
     }
 

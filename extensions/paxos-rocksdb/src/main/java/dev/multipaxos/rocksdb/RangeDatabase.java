@@ -3,6 +3,7 @@ package dev.multipaxos.rocksdb;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.ranges.RangeStore;
+import dev.multipaxos.util.Delays;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -178,7 +179,7 @@ final class RangeDatabase implements RangeStore.Open {
             hasLastFlushStarted = false;
             lastFlush = lastFlush.handleAsync(
                     (before, failure) -> flushNow(),
-                    CompletableFuture.delayedExecutor(FLUSH_DELAY_MILLIS, TimeUnit.MILLISECONDS, OpenStore.FLUSHES));
+                    Delays.executor(FLUSH_DELAY_MILLIS, TimeUnit.MILLISECONDS, OpenStore.FLUSHES));
         }
         return lastFlush;
     }

@@ -1,10 +1,10 @@
 package dev.multipaxos.rocksdb;
 
 import dev.multipaxos.StoreFailedException;
+import dev.multipaxos.util.Delays;
 import dev.multipaxos.util.OneLineLog;
 import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -66,15 +66,14 @@ final class SpaceReclaimer implements AutoCloseable {
     }
 
     private void runAfter(long nanos) {
-        CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, COMPACTIONS)
-                .execute(() -> {
-                    long pauseNanos = pauseEndNanos - System.nanoTime();
-                    if (pauseNanos > 0 && !isClosed) {
-                        runAfter(pauseNanos);
-                    } else {
-                        run();
-                    }
-                });
+        Delays.executor(nanos, TimeUnit.NANOSECONDS, COMPACTIONS).execute(() -> {
+            long pauseNanos = pauseEndNanos - System.nanoTime();
+            if (pauseNanos > 0 && !isClosed) {
+                runAfter(pauseNanos);
+            } else {
+                run();
+            }
+        });
     }
 
     /** Schedules a compaction of keys that are mostly deleted. */

@@ -1,6 +1,7 @@
 package dev.multipaxos.operator.backup;
 
 import dev.multipaxos.operator.remote.AdminClient;
+import dev.multipaxos.util.Delays;
 import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
 import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Lease;
@@ -20,7 +21,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class BackupLease implements AutoCloseable {
 
-    private static final Executor RENEWAL = CompletableFuture.delayedExecutor(5, TimeUnit.SECONDS);
+    private static final Executor RENEWAL = Delays.executor(5, TimeUnit.SECONDS);
 
     /** How long {@link #close} waits for the members. A member that misses the request lets the lease expire. */
     private static final long END_MILLIS = 2_000;
@@ -101,9 +102,11 @@ public final class BackupLease implements AutoCloseable {
             ended = id;
             members.clear();
         }
-        send(holders, ended, true)
-                .handle((all, failure) -> true)
-                .completeOnTimeout(false, END_MILLIS, TimeUnit.MILLISECONDS)
+        Delays.completeOnTimeout(
+                        send(holders, ended, true).handle((all, failure) -> true),
+                        false,
+                        END_MILLIS,
+                        TimeUnit.MILLISECONDS)
                 .join();
     }
 }

@@ -5,6 +5,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.operator.backup.SnapshotCopy.CopyAborted;
 import dev.multipaxos.operator.remote.AdminClient;
 import dev.multipaxos.operator.remote.Waits;
+import dev.multipaxos.util.Delays;
 import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
 import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Status;
@@ -94,8 +95,7 @@ final class SnapshotDownload {
             respondedNanos = sentNanos;
             return requests.send(member, request);
         }
-        return CompletableFuture.runAsync(
-                        () -> {}, CompletableFuture.delayedExecutor(delayMillis, TimeUnit.MILLISECONDS))
+        return CompletableFuture.runAsync(() -> {}, Delays.executor(delayMillis, TimeUnit.MILLISECONDS))
                 .thenCompose(waited -> requests.send(member, request));
     }
 

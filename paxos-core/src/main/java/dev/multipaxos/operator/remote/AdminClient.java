@@ -7,6 +7,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.util.Delays;
 import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.RefusalTexts;
@@ -63,7 +64,7 @@ public record AdminClient(
     public static final long RETRY_MILLIS = 100;
 
     private static final int HOST_STATUS_BYTES = 64 << 10;
-    private static final Executor LATER = CompletableFuture.delayedExecutor(RETRY_MILLIS, TimeUnit.MILLISECONDS);
+    private static final Executor LATER = Delays.executor(RETRY_MILLIS, TimeUnit.MILLISECONDS);
 
     public AdminClient forCluster(long id) {
         return new AdminClient(transport, hosts, routes, group, name, id, timeout, snapshotTimeout);
@@ -279,8 +280,8 @@ public record AdminClient(
         return explained(
                 member,
                 named == null
-                        ? sendOnRoute(member, route, request.apply(1))
-                                .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
+                        ? Delays.orTimeout(
+                                sendOnRoute(member, route, request.apply(1)), timeout.toNanos(), TimeUnit.NANOSECONDS)
                         : hosts.send(
                                 route,
                                 id -> new Named(named, cluster, ClientCodec.head(request.apply(id))),

@@ -5,6 +5,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.operator.ClusterSurvey.Entry;
 import dev.multipaxos.util.Completions;
+import dev.multipaxos.util.Delays;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.Contact;
@@ -290,7 +291,8 @@ public final class ClusterProbe {
                 if (contacted.add(address)) {
                     CompletableFuture<Boolean> relayDue = new CompletableFuture<>();
                     long headStartMillis = requests.routes().isRelayed(address) ? 0 : HEAD_START_MILLIS;
-                    relaysDue.put(address, relayDue.completeOnTimeout(true, headStartMillis, TimeUnit.MILLISECONDS));
+                    relaysDue.put(
+                            address, Delays.completeOnTimeout(relayDue, true, headStartMillis, TimeUnit.MILLISECONDS));
                     CompletableFuture<?> unused = describeDirectly(address)
                             .whenComplete((response, failure) -> relayDue.complete(failure != null))
                             .thenCompose(response -> onDescribed(address, response))

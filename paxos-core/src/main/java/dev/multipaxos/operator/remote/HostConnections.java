@@ -3,6 +3,7 @@ package dev.multipaxos.operator.remote;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.util.Delays;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
@@ -117,8 +118,8 @@ public final class HostConnections {
 
         /** Fails a request after a delay, unless its response may be queued after large ones on a slow link. */
         void expire(long id, CompletableFuture<ClientMessage> response, long timeoutNanos, long delayNanos) {
-            CompletableFuture<?> unused = response.handle((message, failure) -> id)
-                    .orTimeout(delayNanos, TimeUnit.NANOSECONDS)
+            CompletableFuture<?> unused = Delays.orTimeout(
+                            response.handle((message, failure) -> id), delayNanos, TimeUnit.NANOSECONDS)
                     .whenComplete((ended, timedOut) -> {
                         if (response.isDone()) {
                             return;

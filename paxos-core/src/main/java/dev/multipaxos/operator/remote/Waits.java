@@ -2,6 +2,7 @@ package dev.multipaxos.operator.remote;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.util.Completions;
+import dev.multipaxos.util.Delays;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
@@ -34,7 +35,7 @@ public final class Waits {
 
     /** Waits until a future has completed, with any outcome, or until the time is up. */
     public static void awaitAtMost(CompletableFuture<?> future, long nanos) throws IOException {
-        await(future.handle((result, failure) -> true).completeOnTimeout(false, nanos, TimeUnit.NANOSECONDS));
+        await(Delays.completeOnTimeout(future.handle((result, failure) -> true), false, nanos, TimeUnit.NANOSECONDS));
     }
 
     /** {@return the next element; null if none arrives before the deadline} */

@@ -6,6 +6,7 @@ import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.Delays;
 import dev.multipaxos.util.OneLineLog;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -66,7 +67,7 @@ final class KeyRotation {
         Thread thread = threads.newThread(this::run);
         thread.setDaemon(true); // a key service that does not respond must not keep the process alive
         thread.start();
-        return result.orTimeout(timeoutNanos, TimeUnit.NANOSECONDS)
+        return Delays.orTimeout(result, timeoutNanos, TimeUnit.NANOSECONDS)
                 .handleAsync(
                         (status, failure) -> {
                             if (failure != null) {

@@ -32,6 +32,7 @@ import dev.multipaxos.runtime.startup.MemberStart;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.util.Delays;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
 import java.io.IOException;
@@ -207,7 +208,7 @@ public final class NodeRuntime<C, R> {
         return new StatusSurvey<>(settings.transport(), hello, parse)
                 .collect(others, timeoutNanos)
                 .thenCombineAsync(
-                        checked.completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS),
+                        Delays.completeOnTimeout(checked, false, timeoutNanos, TimeUnit.NANOSECONDS),
                         (responses, isChecked) -> evaluate.apply(
                                 Stream.concat(isChecked ? Stream.of(own.get()) : Stream.empty(), responses.stream())
                                         .toList()),

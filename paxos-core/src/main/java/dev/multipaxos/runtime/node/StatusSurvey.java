@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.node;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.util.Delays;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;
@@ -39,8 +40,11 @@ final class StatusSurvey<T> {
     /** {@return the statuses of the members that respond in time; the future does not fail} */
     CompletableFuture<List<T>> collect(Map<Integer, String> addresses, long timeoutNanos) {
         List<CompletableFuture<Optional<T>>> responses = addresses.entrySet().stream()
-                .map(member -> request(member.getKey(), member.getValue())
-                        .completeOnTimeout(Optional.empty(), timeoutNanos, TimeUnit.NANOSECONDS))
+                .map(member -> Delays.completeOnTimeout(
+                        request(member.getKey(), member.getValue()),
+                        Optional.empty(),
+                        timeoutNanos,
+                        TimeUnit.NANOSECONDS))
                 .toList();
         return CompletableFuture.allOf(responses.toArray(CompletableFuture<?>[]::new))
                 .thenApply(done -> responses.stream()

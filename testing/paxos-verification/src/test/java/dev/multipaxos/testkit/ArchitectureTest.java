@@ -286,8 +286,20 @@ class ArchitectureTest {
     @Test
     void the_library_logs_through_a_logger_that_escapes_line_breaks() throws IOException {
         assertThat(librarySourcesWith("LoggerFactory"))
-                .filteredOn(source -> !source.matches("paxos-transport-netty/.*|.*/runtime/startup/.*|.*/ClientService.java"))
+                .filteredOn(source ->
+                        !source.matches("paxos-transport-netty/.*|.*/runtime/startup/.*|.*/ClientService.java"))
                 .containsExactly("paxos-core/src/main/java/dev/multipaxos/util/OneLineLog.java");
+    }
+
+    @Test
+    void the_library_does_not_start_the_timer_thread_of_the_jdk() throws IOException {
+        assertThat(librarySourcesWith("(?<!Delays)\\.(delayedExecutor|orTimeout|completeOnTimeout)\\("))
+                .isEmpty();
+    }
+
+    @Test
+    void the_library_does_not_make_sqlite_register_its_jdbc_driver() throws IOException {
+        assertThat(librarySourcesWith("\\.createConnection\\(")).isEmpty();
     }
 
     /** {@return the sources that match a pattern, in the modules that applications run in production} */

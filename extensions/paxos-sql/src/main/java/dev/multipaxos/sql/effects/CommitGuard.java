@@ -23,7 +23,7 @@ final class CommitGuard implements AutoCloseable {
     CommitGuard(StatementCache guarded) throws SQLException {
         this.guarded = guarded;
         String uri = "file:/paxos-guard-" + UUID.randomUUID() + "?vfs=memdb";
-        blocker = new SQLiteConfig().createConnection("jdbc:sqlite:" + uri);
+        blocker = Connections.plain(new SQLiteConfig(), "jdbc:sqlite:" + uri);
         try {
             Connections.run(blocker, "CREATE TABLE paxos_guard(one UNIQUE)");
             guarded.run("ATTACH ? AS paxos_guard", Cells.of(uri));

@@ -1,6 +1,7 @@
 package dev.multipaxos.sql.jdbc;
 
 import dev.multipaxos.sql.proto.SqlProto.Row;
+import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.sqlite.NativeLibrary;
 import dev.multipaxos.sql.sqlite.SqlFunctions;
 import dev.multipaxos.util.OneLineLog;
@@ -52,7 +53,7 @@ final class SchemaCopy implements AutoCloseable {
 
     private static Connection create(List<Row> schema) throws SQLException {
         NativeLibrary.load();
-        Connection created = new SQLiteConfig().createConnection("jdbc:sqlite::memory:");
+        Connection created = Connections.plain(new SQLiteConfig(), "jdbc:sqlite::memory:");
         try {
             SqlFunctions.addNewId(created);
             for (Row row : schema) {

@@ -14,6 +14,7 @@ import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.store.CrashPoints;
 import dev.multipaxos.sql.store.DatabaseFiles;
+import dev.multipaxos.util.Delays;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class Staging implements BackgroundApply {
     private static final int QUICK_BATCHES_PER_SLOW = 40; // 5 ms with the default times
     private static final Executor NEXT_REPORT =
-            CompletableFuture.delayedExecutor(BusyFollowers.REPORT_NANOS, TimeUnit.NANOSECONDS, Runnable::run);
+            Delays.executor(BusyFollowers.REPORT_NANOS, TimeUnit.NANOSECONDS, Runnable::run);
 
     private final long followerId = ThreadLocalRandom.current().nextLong();
     private final StagedChunks chunks;

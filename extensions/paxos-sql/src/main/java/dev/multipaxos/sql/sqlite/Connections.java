@@ -12,6 +12,7 @@ import org.sqlite.SQLiteConnection;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 import org.sqlite.SQLiteOpenMode;
+import org.sqlite.jdbc4.JDBC4Connection;
 
 /** Opens connections to a database file and classifies SQLite's errors. */
 public final class Connections {
@@ -66,6 +67,14 @@ public final class Connections {
         return connect(config(), "jdbc:sqlite::memory:");
     }
 
+    /**
+     * Opens a connection that has only the given settings. This bypasses the class {@code org.sqlite.JDBC}, which would
+     * register itself with {@code DriverManager}, and so keep the application's class loader forever.
+     */
+    public static Connection plain(SQLiteConfig config, String url) throws SQLException {
+        return new JDBC4Connection(url, url.substring("jdbc:sqlite:".length()), config.toProperties());
+    }
+
     /** {@return a connection that can only read} */
     public static Connection reader(Path file) throws SQLException {
         return open(file, readOnly());
@@ -92,7 +101,7 @@ public final class Connections {
     /** {@return a connection that has the {@link SaferFunctions}} */
     public static Connection connect(SQLiteConfig config, String url) throws SQLException {
         NativeLibrary.load();
-        Connection connection = config.createConnection(url);
+        Connection connection = plain(config, url);
         SaferFunctions.install(connection);
         return connection;
     }

@@ -4,8 +4,7 @@ import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Arrays;
-import java.util.Properties;
-import org.sqlite.JDBC;
+import org.sqlite.SQLiteConfig;
 
 /**
  * Rejects versions of SQLite that have the WAL-reset bug: a checkpoint that runs while another connection writes can
@@ -22,7 +21,7 @@ public final class SqliteVersion {
     public static void check() throws IOException {
         NativeLibrary.load();
         String version;
-        try (Connection connection = JDBC.createConnection("jdbc:sqlite::memory:", new Properties())) {
+        try (Connection connection = Connections.plain(new SQLiteConfig(), "jdbc:sqlite::memory:")) {
             version = connection.getMetaData().getDatabaseProductVersion();
         } catch (SQLException e) {
             throw new IOException(

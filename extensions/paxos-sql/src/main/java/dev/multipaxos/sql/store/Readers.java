@@ -3,6 +3,7 @@ package dev.multipaxos.sql.store;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.util.Delays;
 import dev.multipaxos.util.OneLineLog;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -148,8 +149,8 @@ public final class Readers {
     synchronized void holdBack(Duration timeout, Runnable drained, Runnable timedOut) {
         if (admission.isDone()) {
             onDrained = drained;
-            admission =
-                    new CompletableFuture<Boolean>().completeOnTimeout(false, timeout.toNanos(), TimeUnit.NANOSECONDS);
+            admission = Delays.completeOnTimeout(
+                    new CompletableFuture<Boolean>(), false, timeout.toNanos(), TimeUnit.NANOSECONDS);
             CompletableFuture<?> unused = admission.thenAccept(isAdmitted -> {
                 if (!isAdmitted) {
                     timedOut.run();
