@@ -22,6 +22,7 @@ import dev.multipaxos.runtime.node.TransportThreadLoop;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.runtime.store.StoreMonitor;
 import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.OutOfLine;
 import dev.multipaxos.wire.catalog.HostHeartbeat;
 import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
@@ -41,7 +42,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The single thread that runs the protocol for all groups of a host. Each turn drains the mailbox and lets every group
@@ -50,7 +50,7 @@ import org.slf4j.LoggerFactory;
  */
 final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
 
-    private static final Logger LOG = LoggerFactory.getLogger(HostLoop.class);
+    private static final Logger LOG = OneLineLog.of(HostLoop.class);
 
     /**
      * After running this many groups within one turn, the loop pushes their output and sends any heartbeats that are
@@ -137,7 +137,9 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
         this.slotPaths = new SlotPaths(catalogMember.network().handshake());
         this.window = new ProposalWindow(parts.mailbox()::poke, parts.timing(), nowNanos);
         this.sharedWindows = new SharedWindows(
-                parts.catalogNode().identity().node(), catalogMember.network().links());
+                parts.catalogNode().identity().node(),
+                catalogMember.network().links(),
+                host -> parts.catalogNode().replica().register().isRemoved(host));
         this.tickScheduler = new TickScheduler(parts.time(), parts.timing());
         this.groupReconciler = new GroupReconciler(this, parts);
         this.catalog = new CatalogDriver(this, parts);

@@ -6,6 +6,8 @@ import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.Delays;
+import dev.multipaxos.util.OneLineLog;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadFactory;
@@ -14,7 +16,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Finishes one key rotation, so that no file is encrypted with an old key any more. This runs on a dedicated thread,
@@ -25,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * yet.
  */
 final class KeyRotation {
-    private static final Logger LOG = LoggerFactory.getLogger(KeyRotation.class);
+    private static final Logger LOG = OneLineLog.of(KeyRotation.class);
 
     private static final long POLL_MILLIS = 20;
 
@@ -66,7 +67,7 @@ final class KeyRotation {
         Thread thread = threads.newThread(this::run);
         thread.setDaemon(true); // a key service that does not respond must not keep the process alive
         thread.start();
-        return result.orTimeout(timeoutNanos, TimeUnit.NANOSECONDS)
+        return Delays.orTimeout(result, timeoutNanos, TimeUnit.NANOSECONDS)
                 .handleAsync(
                         (status, failure) -> {
                             if (failure != null) {

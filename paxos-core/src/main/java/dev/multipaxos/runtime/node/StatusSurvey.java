@@ -3,6 +3,8 @@ package dev.multipaxos.runtime.node;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.util.Delays;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
@@ -16,11 +18,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Asks other members for their status, using the same request that operators use. Thread-safe. */
 final class StatusSurvey<T> {
-    private static final Logger LOG = LoggerFactory.getLogger(StatusSurvey.class);
+    private static final Logger LOG = OneLineLog.of(StatusSurvey.class);
 
     private final Transport transport;
     private final Bytes hello;
@@ -39,8 +40,11 @@ final class StatusSurvey<T> {
     /** {@return the statuses of the members that respond in time; the future does not fail} */
     CompletableFuture<List<T>> collect(Map<Integer, String> addresses, long timeoutNanos) {
         List<CompletableFuture<Optional<T>>> responses = addresses.entrySet().stream()
-                .map(member -> request(member.getKey(), member.getValue())
-                        .completeOnTimeout(Optional.empty(), timeoutNanos, TimeUnit.NANOSECONDS))
+                .map(member -> Delays.completeOnTimeout(
+                        request(member.getKey(), member.getValue()),
+                        Optional.empty(),
+                        timeoutNanos,
+                        TimeUnit.NANOSECONDS))
                 .toList();
         return CompletableFuture.allOf(responses.toArray(CompletableFuture<?>[]::new))
                 .thenApply(done -> responses.stream()

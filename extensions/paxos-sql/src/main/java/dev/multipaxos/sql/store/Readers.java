@@ -3,6 +3,8 @@ package dev.multipaxos.sql.store;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.util.Delays;
+import dev.multipaxos.util.OneLineLog;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -18,7 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A pool of read-only connections that run concurrently with the writer. Each reader sees the database as it was when
@@ -33,7 +34,7 @@ public final class Readers {
      */
     public static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-    private static final Logger LOG = LoggerFactory.getLogger(Readers.class);
+    private static final Logger LOG = OneLineLog.of(Readers.class);
     private static final int KEPT = 8;
 
     /** A connection that is borrowed from the pool. It sees one snapshot of the database until it is closed. */
@@ -148,8 +149,8 @@ public final class Readers {
     synchronized void holdBack(Duration timeout, Runnable drained, Runnable timedOut) {
         if (admission.isDone()) {
             onDrained = drained;
-            admission =
-                    new CompletableFuture<Boolean>().completeOnTimeout(false, timeout.toNanos(), TimeUnit.NANOSECONDS);
+            admission = Delays.completeOnTimeout(
+                    new CompletableFuture<Boolean>(), false, timeout.toNanos(), TimeUnit.NANOSECONDS);
             CompletableFuture<?> unused = admission.thenAccept(isAdmitted -> {
                 if (!isAdmitted) {
                     timedOut.run();
