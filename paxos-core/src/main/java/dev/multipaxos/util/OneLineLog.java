@@ -28,7 +28,12 @@ public class OneLineLog extends LegacyAbstractLogger {
 
     /** {@return the logger of a class} */
     public static Logger of(Class<?> type) {
-        return new OneLineLog(type.getName());
+        return of(type.getName());
+    }
+
+    /** {@return the logger with this name} */
+    public static Logger of(String name) {
+        return new OneLineLog(name);
     }
 
     @Override

@@ -59,7 +59,11 @@ class ConfigurationMetadataTest {
                 String name = "multipaxos." + ReflectionTestUtils.getField(option, "key");
                 JsonNode text = requireNonNull(properties.get(name), name).get("defaultValue");
                 if (text == null) {
-                    assertThat(name).isIn("multipaxos.timing.lease", "multipaxos.limits.memory-bytes", "multipaxos.transport.client-connections-max");
+                    assertThat(name)
+                            .isIn(
+                                    "multipaxos.timing.lease",
+                                    "multipaxos.limits.memory-bytes",
+                                    "multipaxos.transport.client-connections-max");
                 } else {
                     Object changed =
                             ReflectionTestUtils.invokeMethod(option, "apply", section.getValue(), text.asText());

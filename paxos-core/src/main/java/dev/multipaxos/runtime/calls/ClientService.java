@@ -10,6 +10,7 @@ import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.spi.Authorizer.Action;
 import dev.multipaxos.spi.Caller;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.ChangeRequest;
 import dev.multipaxos.wire.ChangeStatus;
 import dev.multipaxos.wire.Command;
@@ -39,7 +40,6 @@ import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Serves remote clients. The service accepts commands while this node leads, and otherwise responds that this node is
@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * total. Owned by the event loop; the apply thread sends the results ({@link ClientOutcomes}).
  */
 public final class ClientService {
-    private static final Logger LOG = LoggerFactory.getLogger(ClientService.class);
+    private static final Logger LOG = OneLineLog.of(ClientService.class);
 
     /** The limit for one client is the total budget divided by this number. */
     private static final int SHARE = 4;

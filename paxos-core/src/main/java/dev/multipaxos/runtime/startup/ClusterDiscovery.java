@@ -10,6 +10,7 @@ import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.PeerText;
@@ -25,7 +26,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Finds the cluster and the id of a node that has an empty directory, by applying {@link DiscoveryRules} to rounds of
@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * response.
  */
 public final class ClusterDiscovery {
-    private static final Logger LOG = LoggerFactory.getLogger(ClusterDiscovery.class);
+    private static final Logger LOG = OneLineLog.of(ClusterDiscovery.class);
 
     /**
      * How long a node listens before it bootstraps. The cluster may already exist, with members that are not among the

@@ -8,6 +8,7 @@ import dev.multipaxos.core.Register;
 import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.Contact;
@@ -31,7 +32,6 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Discovers the cluster that a node joins. If the node's data directory was used before, the directory identifies the
@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * cluster. Used for one start, before the storage is opened.
  */
 public final class ClusterJoin {
-    private static final Logger LOG = LoggerFactory.getLogger(ClusterJoin.class);
+    private static final Logger LOG = OneLineLog.of(ClusterJoin.class);
 
     /** The interval for retrying seeds whose request failed. */
     private static final long PAUSE_MILLIS = 200;

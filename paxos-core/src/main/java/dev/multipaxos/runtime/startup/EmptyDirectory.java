@@ -2,10 +2,10 @@ package dev.multipaxos.runtime.startup;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.util.OneLineLog;
 import java.io.Closeable;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
 /**
  * The data directory of a node that is waiting for its cluster. Other nodes bootstrap a cluster when this node reports
@@ -40,7 +40,7 @@ final class EmptyDirectory {
                 held.close();
             }
         } catch (IOException e) {
-            LoggerFactory.getLogger(EmptyDirectory.class).warn("{} could not be unlocked", storage, e);
+            OneLineLog.of(EmptyDirectory.class).warn("{} could not be unlocked", storage, e);
         }
     }
 

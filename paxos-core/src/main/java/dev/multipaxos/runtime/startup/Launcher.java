@@ -8,6 +8,7 @@ import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.util.FileErrors;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.stored.ProtocolBuffers;
 import java.io.IOException;
 import java.util.Objects;
@@ -16,7 +17,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
@@ -100,7 +100,7 @@ public final class Launcher<T> {
             }
         } catch (Throwable thrown) {
             failure = thrown;
-            LoggerFactory.getLogger(Launcher.class).error("the {} stops: {}", kind, thrown.getMessage(), thrown);
+            OneLineLog.of(Launcher.class).error("the {} stops: {}", kind, thrown.getMessage(), thrown);
         }
         try {
             runtime.stopped(failure);
@@ -128,9 +128,7 @@ public final class Launcher<T> {
             String reason = search.reason();
             Level level = schedule.due(reason, nowNanos);
             if (level != null) {
-                LoggerFactory.getLogger(Launcher.class)
-                        .atLevel(level)
-                        .log("the {} is waiting for its cluster: {}", kind, reason);
+                OneLineLog.of(Launcher.class).atLevel(level).log("the {} is waiting for its cluster: {}", kind, reason);
             }
             runtime.expire(nowNanos, this::unavailable);
             LockSupport.parkNanos(POLL_NANOS);

@@ -19,6 +19,7 @@ import dev.multipaxos.transport.netty.server.RequestLink;
 import dev.multipaxos.transport.netty.server.TransportState;
 import dev.multipaxos.transport.netty.tls.Certificates;
 import dev.multipaxos.transport.netty.tls.ReconnectProbe;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
@@ -35,7 +36,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The TCP transport. Each pair of nodes has two connections: a node sends on the connection that it opened, and
@@ -58,7 +58,7 @@ import org.slf4j.LoggerFactory;
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 public final class NettyTransport implements Transport {
 
-    private static final Logger LOG = LoggerFactory.getLogger(NettyTransport.class);
+    private static final Logger LOG = OneLineLog.of(NettyTransport.class);
 
     private static final String START_THREAD = "paxos-netty-start";
 

@@ -1,10 +1,10 @@
 package dev.multipaxos.transport.netty;
 
-import io.netty.util.internal.InternalThreadLocalMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Codec;
 import dev.multipaxos.transport.netty.tls.Authority;
+import io.netty.util.internal.InternalThreadLocalMap;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.FutureTask;

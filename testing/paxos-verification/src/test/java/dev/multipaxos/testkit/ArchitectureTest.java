@@ -282,12 +282,9 @@ class ArchitectureTest {
                 .isSubsetOf(exported);
     }
 
-    /** The transport and the code that starts a node or serves its clients escape each text where they log it. */
     @Test
     void the_library_logs_through_a_logger_that_escapes_line_breaks() throws IOException {
         assertThat(librarySourcesWith("LoggerFactory"))
-                .filteredOn(source ->
-                        !source.matches("paxos-transport-netty/.*|.*/runtime/startup/.*|.*/ClientService.java"))
                 .containsExactly("paxos-core/src/main/java/dev/multipaxos/util/OneLineLog.java");
     }
 

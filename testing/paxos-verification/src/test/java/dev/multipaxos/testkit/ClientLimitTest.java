@@ -1,17 +1,12 @@
 package dev.multipaxos.testkit;
 
-import dev.multipaxos.Limits;
-import java.lang.management.ManagementFactory;
-import javax.management.JMException;
-import javax.management.ObjectName;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import static dev.multipaxos.fixtures.Cluster.LONG;
 import static dev.multipaxos.fixtures.Cluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Codec;
+import dev.multipaxos.Limits;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.operator.Operator;
@@ -19,14 +14,19 @@ import dev.multipaxos.transport.netty.NettyOptions;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import javax.management.JMException;
+import javax.management.ObjectName;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /** Tests a cluster whose members all have as many clients as they admit. */
 @Timeout(120)
@@ -92,7 +92,8 @@ class ClientLimitTest {
 
         await(() -> cluster.node(1).checkStopSafety(LONG).join().isSafe());
         try (Operator operator = Operator.start(NettyTransport.tcp())) {
-            assertThat(operator.survey(List.of(cluster.address(1)), member -> true).responding())
+            assertThat(operator.survey(List.of(cluster.address(1)), member -> true)
+                            .responding())
                     .hasSize(3);
         }
         cluster.join(4, cluster.address(1), cluster.address(2), cluster.address(3));

@@ -1,13 +1,13 @@
 package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.session.PriorityCalls;
+import dev.multipaxos.util.OneLineLog;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Passes each call to one of a client's two runtimes. The {@link PriorityCalls} have a runtime with connections of its
@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * <p>Owned by one event loop. While the loop runs callbacks, {@link Callbacks} lets other threads add and fail calls.
  */
 public final class CallRouter {
-    private static final Logger LOG = LoggerFactory.getLogger(CallRouter.class);
+    private static final Logger LOG = OneLineLog.of(CallRouter.class);
     private static final long SHARING_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final Connector connector;

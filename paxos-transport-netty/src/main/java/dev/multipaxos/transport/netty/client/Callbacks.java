@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty.client;
 
+import dev.multipaxos.util.OneLineLog;
 import io.netty.channel.EventLoop;
 import java.util.List;
 import java.util.Objects;
@@ -16,7 +17,6 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Completes the futures of a client's calls, and thereby runs the application's callbacks. The event loop completes the
@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * callbacks ({@code docs/decisions/0031}).
  */
 public final class Callbacks {
-    private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
+    private static final Logger LOG = OneLineLog.of(Callbacks.class);
 
     private static final long WATCHDOG_INTERVAL_NANOS = 20_000_000;
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(5);

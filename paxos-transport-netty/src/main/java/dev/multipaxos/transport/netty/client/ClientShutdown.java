@@ -1,12 +1,12 @@
 package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.util.GuardedFuture;
+import dev.multipaxos.util.OneLineLog;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Waits for the threads of a closed client. The wait is bounded while a thread runs application code. This class does
@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * closes the client, because {@code exit} waits for the hook.
  */
 final class ClientShutdown {
-    private static final Logger LOG = LoggerFactory.getLogger(ClientShutdown.class);
+    private static final Logger LOG = OneLineLog.of(ClientShutdown.class);
 
     private static final long POLL_MILLIS = 50;
 

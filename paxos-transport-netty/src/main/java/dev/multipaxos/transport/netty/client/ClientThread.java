@@ -5,6 +5,7 @@ import dev.multipaxos.transport.netty.client.connect.ClientSettings;
 import dev.multipaxos.transport.netty.io.EventLoops;
 import dev.multipaxos.transport.netty.io.Resolver;
 import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.util.OneLineLog;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.Set;
@@ -17,7 +18,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
@@ -25,7 +25,7 @@ import org.slf4j.event.Level;
  */
 public final class ClientThread {
 
-    private static final Logger LOG = LoggerFactory.getLogger("dev.multipaxos.transport.netty.PaxosClient");
+    private static final Logger LOG = OneLineLog.of("dev.multipaxos.transport.netty.PaxosClient");
     private static final long SESSION_CLOSE_MILLIS_MAX = 500;
     private static final long POLL_MILLIS = 50;
     private static final int PRIORITY_CALLS_MAX = 1_024;

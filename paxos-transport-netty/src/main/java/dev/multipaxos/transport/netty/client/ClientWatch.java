@@ -6,6 +6,7 @@ import dev.multipaxos.Freshness;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Watch;
 import dev.multipaxos.util.Backoff;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.Digest;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -13,7 +14,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A client's watch, implemented as a series of long-polling queries. The member responds to each query when the result
@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ClientWatch<R> implements Watch {
 
-    private static final Logger LOG = LoggerFactory.getLogger(ClientWatch.class);
+    private static final Logger LOG = OneLineLog.of(ClientWatch.class);
     private static final long PAUSE_MILLIS = 500;
     private static final long PAUSE_MILLIS_MAX = 32_000;
 

@@ -9,6 +9,7 @@ import dev.multipaxos.session.PriorityCalls;
 import dev.multipaxos.session.ResendWindow;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 import dev.multipaxos.util.Backoff;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.PeerText;
@@ -20,7 +21,6 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A client's pending commands, and the session that assigns their sequence numbers. A command waits until it has a
@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class CommandCalls {
 
-    private static final Logger LOG = LoggerFactory.getLogger(CommandCalls.class);
+    private static final Logger LOG = OneLineLog.of(CommandCalls.class);
 
     private final Route link;
     private final SubmitFrames frames;

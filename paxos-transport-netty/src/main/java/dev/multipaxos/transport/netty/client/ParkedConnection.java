@@ -5,12 +5,12 @@ import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 import dev.multipaxos.transport.netty.client.connect.ServerConnection;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.io.WriteQueue;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.peer.Hello;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A connection that a {@link ServerLink} has left, and that stays open because it has a {@link ConnectionPin}. It
@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * query that it cannot complete goes to the leader like any other. Owned by one event loop.
  */
 final class ParkedConnection implements ServerConnection.Listener, Route {
-    private static final Logger LOG = LoggerFactory.getLogger(ParkedConnection.class);
+    private static final Logger LOG = OneLineLog.of(ParkedConnection.class);
 
     /** The wait for a response, in retry intervals. It is long, because no other member has the query's state. */
     private static final int TIMEOUT_INTERVALS = 4;

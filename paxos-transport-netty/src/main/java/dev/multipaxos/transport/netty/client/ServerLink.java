@@ -13,6 +13,7 @@ import dev.multipaxos.transport.netty.client.connect.Target;
 import dev.multipaxos.transport.netty.connection.Connection;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.io.WriteQueue;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.PeerText;
@@ -31,7 +32,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
@@ -92,7 +92,7 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
         void choose(Servers servers, Consumer<Target> chosen);
     }
 
-    private static final Logger LOG = LoggerFactory.getLogger(ServerLink.class);
+    private static final Logger LOG = OneLineLog.of(ServerLink.class);
     private static final int ERRORS_LOGGED_MAX = 16;
     /** The minimum pause. An immediate retry on the same member would get the same response. */
     private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(5);

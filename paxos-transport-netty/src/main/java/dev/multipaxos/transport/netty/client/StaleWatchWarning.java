@@ -1,7 +1,7 @@
 package dev.multipaxos.transport.netty.client;
 
+import dev.multipaxos.util.OneLineLog;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Logs a warning when a client's watches get no responses. The warning is logged at most once a minute. A watch has no
@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
  * client's event loop.
  */
 final class StaleWatchWarning {
-    private static final Logger LOG = LoggerFactory.getLogger(StaleWatchWarning.class);
+    private static final Logger LOG = OneLineLog.of(StaleWatchWarning.class);
     private static final long STALE_NANOS = 30_000_000_000L;
 
     private boolean hasWarned;

@@ -9,6 +9,7 @@ import dev.multipaxos.transport.netty.tls.CertificateNames;
 import dev.multipaxos.transport.netty.tls.Certificates;
 import dev.multipaxos.transport.netty.tls.TlsDetector;
 import dev.multipaxos.transport.netty.tls.TlsDiagnostics;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.PeerText;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -31,7 +32,6 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The base class of inbound and outbound connections. It manages a connection from the handshake until the connection
@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 public abstract class Connection extends ChannelInboundHandlerAdapter {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
+    private static final Logger LOG = OneLineLog.of(Connection.class);
     /** The number of ping intervals without inbound data after which the connection is closed. */
     private static final int SILENT_INTERVALS_MAX = 3;
 

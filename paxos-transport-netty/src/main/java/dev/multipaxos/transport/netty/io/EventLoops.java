@@ -2,6 +2,7 @@ package dev.multipaxos.transport.netty.io;
 
 import dev.multipaxos.Limits;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.Threads;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
@@ -35,14 +36,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /** The I/O threads and their socket implementation: Linux's epoll if it is available, and otherwise Java NIO. */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 public final class EventLoops implements AutoCloseable {
 
-    private static final Logger LOG = LoggerFactory.getLogger(EventLoops.class);
+    private static final Logger LOG = OneLineLog.of(EventLoops.class);
     private static final AtomicInteger THREADS = new AtomicInteger();
 
     /** The paths of the native libraries in {@code netty-transport-native-epoll}, one per processor architecture. */

@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty.io;
 
+import dev.multipaxos.util.OneLineLog;
 import io.netty.buffer.AbstractByteBufAllocator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -7,7 +8,6 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Allocates unpooled buffers until there is enough traffic to need a pool, and pooled buffers afterwards. In Netty 4.2,
@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  */
 final class LazyPoolAllocator extends AbstractByteBufAllocator {
 
-    private static final Logger LOG = LoggerFactory.getLogger(LazyPoolAllocator.class);
+    private static final Logger LOG = OneLineLog.of(LazyPoolAllocator.class);
 
     /** The number of buffers after which the pool is initialized. An idle member needs them within a few seconds. */
     static final int UNPOOLED_BUFFERS = 1_000;

@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty.io;
 
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.lang.module.ModuleDescriptor.Version;
 import java.util.ArrayList;
@@ -7,7 +8,6 @@ import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Checks the application's Netty: it should be version 4.1 or 4.2, no artifact should be missing, and all artifacts
@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class NettyVersion {
 
-    private static final Logger LOG = LoggerFactory.getLogger(NettyVersion.class);
+    private static final Logger LOG = OneLineLog.of(NettyVersion.class);
 
     private static final Version OLDEST = Version.parse("4.1.85.Final"); // the tests also run with this version
     private static final Version NEXT_LINE = Version.parse("4.2");

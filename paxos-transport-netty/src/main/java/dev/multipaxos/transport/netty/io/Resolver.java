@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty.io;
 
+import dev.multipaxos.util.OneLineLog;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.util.NetUtil;
@@ -16,7 +17,6 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Resolves host names. The system's lookup is a blocking call that takes many seconds if a name server is down. Each
@@ -31,7 +31,7 @@ public final class Resolver implements AutoCloseable {
         InetAddress[] addresses(String host) throws UnknownHostException;
     }
 
-    private static final Logger LOG = LoggerFactory.getLogger(Resolver.class);
+    private static final Logger LOG = OneLineLog.of(Resolver.class);
 
     /** How long {@link #close} waits for all lookups together. This suffices unless a name server is slow. */
     private static final long CLOSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);

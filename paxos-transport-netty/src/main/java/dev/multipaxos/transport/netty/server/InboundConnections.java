@@ -10,6 +10,7 @@ import dev.multipaxos.transport.netty.io.FrameException;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.tls.CertificateNames;
 import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.wire.peer.Hello;
@@ -26,13 +27,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Tracks the inbound connections. Its methods are called by every event loop and by the sending thread. */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 public final class InboundConnections extends ChannelInitializer<Channel> {
 
-    private static final Logger LOG = LoggerFactory.getLogger(InboundConnections.class);
+    private static final Logger LOG = OneLineLog.of(InboundConnections.class);
 
     /** The maximum number of connections with an unfinished handshake. */
     private static final int HANDSHAKES_MAX = 1_024;

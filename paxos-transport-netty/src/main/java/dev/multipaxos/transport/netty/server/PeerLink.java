@@ -15,6 +15,7 @@ import dev.multipaxos.transport.netty.io.WriteQueue;
 import dev.multipaxos.transport.netty.tls.CertificateNames;
 import dev.multipaxos.transport.netty.tls.Certificates;
 import dev.multipaxos.util.Backoff;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.RefusalTexts;
@@ -31,7 +32,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
@@ -44,7 +44,7 @@ import org.slf4j.event.Level;
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 public final class PeerLink {
 
-    private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
+    private static final Logger LOG = OneLineLog.of(PeerLink.class);
     /**
      * The maximum number of distinct failure reasons to remember. A remembered reason is logged only once. Further
      * reasons are logged every time.

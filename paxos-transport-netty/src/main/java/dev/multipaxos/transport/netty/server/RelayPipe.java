@@ -1,6 +1,7 @@
 package dev.multipaxos.transport.netty.server;
 
 import dev.multipaxos.transport.netty.io.WriteQueue;
+import dev.multipaxos.util.OneLineLog;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -14,7 +15,6 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Copies the bytes of two channels to each other, without decoding them. A channel is read only while the other one
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 final class RelayPipe {
-    private static final Logger LOG = LoggerFactory.getLogger(RelayPipe.class);
+    private static final Logger LOG = OneLineLog.of(RelayPipe.class);
 
     /** The client's pings pass through the pipe, so a healthy pipe is never idle for this many ping intervals. */
     private static final int IDLE_INTERVALS_MAX = 4;

@@ -7,13 +7,13 @@ import dev.multipaxos.transport.netty.io.HandshakeIdentity;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.io.Resolver;
 import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.util.OneLineLog;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
@@ -24,7 +24,7 @@ import org.slf4j.event.Level;
  */
 public record TransportState(Channel listening, InboundConnections inboundConnections, PeerLink.Shared links) {
 
-    private static final Logger LOG = LoggerFactory.getLogger("dev.multipaxos.transport.netty.NettyTransport");
+    private static final Logger LOG = OneLineLog.of("dev.multipaxos.transport.netty.NettyTransport");
 
     /**
      * Starts listening on an address.

@@ -1,6 +1,7 @@
 package dev.multipaxos.transport.netty.tls;
 
 import dev.multipaxos.spi.CertificateStatus;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.PeerText;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.SslContext;
@@ -19,7 +20,6 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The certificates of a node or client. This class creates TLS handlers, extracts the identities from peer
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Certificates implements AutoCloseable {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Certificates.class);
+    private static final Logger LOG = OneLineLog.of(Certificates.class);
 
     /** The maximum wait for the TLS close notification to be flushed to a peer that does not read it. */
     private static final long CLOSE_NOTIFY_MILLIS_MAX = 500;

@@ -1,6 +1,7 @@
 package dev.multipaxos.transport.netty.tls;
 
 import dev.multipaxos.transport.netty.io.EventLoops;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.Threads;
 import java.time.Duration;
 import java.util.List;
@@ -11,7 +12,6 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs the slow parts of TLS, so that they do not delay heartbeats. These parts are computing handshake signatures and
@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class TlsThreads implements Executor, AutoCloseable {
 
-    private static final Logger LOG = LoggerFactory.getLogger(TlsThreads.class);
+    private static final Logger LOG = OneLineLog.of(TlsThreads.class);
     public static final int COUNT = 2;
     private static final long CLOSE_SECONDS_MAX = 30;
 

@@ -9,6 +9,7 @@ import dev.multipaxos.transport.netty.client.Servers;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 import dev.multipaxos.transport.netty.client.connect.Target;
 import dev.multipaxos.transport.netty.io.HostPort;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
@@ -21,7 +22,6 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A client's connections, one to each host, and the groups that it calls through them. While no host is connected, a
@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * connection to that host. Owned by one event loop.
  */
 public final class HostCluster implements ClientRuntime.Cluster {
-    private static final Logger LOG = LoggerFactory.getLogger(HostCluster.class);
+    private static final Logger LOG = OneLineLog.of(HostCluster.class);
 
     private final Connector connector;
     private final ClientRuntime runtime;

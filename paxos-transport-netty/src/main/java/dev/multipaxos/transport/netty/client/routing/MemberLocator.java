@@ -11,6 +11,7 @@ import dev.multipaxos.transport.netty.client.ParkedConnections;
 import dev.multipaxos.transport.netty.client.Route;
 import dev.multipaxos.transport.netty.client.ServerLink;
 import dev.multipaxos.transport.netty.io.HostPort;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.client.ClientMessage;
 import java.util.Collection;
@@ -22,7 +23,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Finds the members of a standalone cluster by using the member list that the servers report. One connection follows
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * one event loop.
  */
 public final class MemberLocator implements Locator, ClientRuntime.Cluster {
-    private static final Logger LOG = LoggerFactory.getLogger(MemberLocator.class);
+    private static final Logger LOG = OneLineLog.of(MemberLocator.class);
 
     private final Connector connector;
     private final ClientRuntime runtime;
