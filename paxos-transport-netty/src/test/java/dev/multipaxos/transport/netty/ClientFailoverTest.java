@@ -53,13 +53,14 @@ class ClientFailoverTest {
             client.cluster.stop(1);
             client.cluster.stop(2);
             client.cluster.elect(0);
-            client.propose("waits");
+            ClientCall<Object> call = client.propose("waits");
             client.loop.runFor(NO_PAUSE);
 
             for (int step = 0; step < 2_000; step++) {
                 assertThat(client.cluster.connections(3)).isPositive();
                 client.loop.runFor(ofMillis(5));
             }
+            assertThat(call).isNotDone();
         }
     }
 
