@@ -45,8 +45,8 @@ import org.jspecify.annotations.Nullable;
  * thread that reads the responses, {@code paxos-client-N}. A stage that is chained to a future blocks the whole client
  * while it runs. It must therefore be fast, or be chained with one of the {@code Async} methods. If code on the thread
  * {@code paxos-client-N} calls {@code join} or {@code get} on an incomplete future, that call immediately throws an
- * {@link IllegalStateException}. If a callback blocks in any other way, a second thread, {@code
- * paxos-client-callbacks}, enforces the deadlines of all calls and runs the other callbacks. All threads are daemons.
+ * {@link IllegalStateException}. If a callback blocks in any other way, the deadlines of all calls still apply,
+ * and the thread {@code paxos-client-callbacks} runs the other callbacks. All threads are daemons.
  *
  * <p><b>Failures.</b> Futures fail with a {@link PaxosException}, whose type shows whether a command may have been
  * executed:

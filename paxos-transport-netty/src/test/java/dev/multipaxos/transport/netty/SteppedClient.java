@@ -47,7 +47,7 @@ public final class SteppedClient implements AutoCloseable {
 
     private final ClientRequestBudget room = new ClientRequestBudget(10_000, 64 << 20);
     private final String emptyBudget = room.toString();
-    private final Callbacks callbacks = new Callbacks(loop, room::hasPending, () -> {});
+    private final Callbacks callbacks = new Callbacks(loop, check -> {}, () -> {});
     private final CallRouter router;
 
     public SteppedClient(Kind kind) {

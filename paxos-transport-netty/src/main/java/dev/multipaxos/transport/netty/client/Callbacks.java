@@ -1,5 +1,7 @@
 package dev.multipaxos.transport.netty.client;
 
+import dev.multipaxos.util.Delays;
+import java.util.concurrent.Executor;
 import dev.multipaxos.util.OneLineLog;
 import io.netty.channel.EventLoop;
 import java.util.List;
@@ -12,9 +14,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -22,17 +22,17 @@ import org.slf4j.Logger;
  * Completes the futures of a client's calls, and thereby runs the application's callbacks. The event loop completes the
  * futures itself, because a handoff to another thread would cost more than all the other work for a call. While the
  * event loop runs callbacks, it releases its lock on the pending calls, so other threads may access them. If a callback
- * blocks, a watchdog thread fails the calls whose deadline passes, and starts another thread to run the remaining
- * callbacks ({@code docs/decisions/0031}).
+ * blocks, a watchdog fails the calls whose deadline passes, and starts another thread to run the remaining callbacks
+ * ({@code docs/decisions/0031}). The watchdog is a periodic task that exists only while callbacks run.
  */
 public final class Callbacks {
     private static final Logger LOG = OneLineLog.of(Callbacks.class);
 
-    private static final long WATCHDOG_INTERVAL_NANOS = 20_000_000;
-    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /** Runs a watchdog's next check. All clients of a process share its thread, which runs no callback of theirs. */
+    static final Executor WATCHDOG = Delays.executor(20, TimeUnit.MILLISECONDS, Runnable::run);
 
     private final EventLoop loop;
-    private final BooleanSupplier anyOpen;
+    private final Executor watchdog;
     private final Runnable expire;
 
     /** Guards the client's calls. The event loop holds this lock except while it runs callbacks. */
@@ -44,19 +44,19 @@ public final class Callbacks {
     private final ThreadPoolExecutor threads;
     private final List<Thread> createdThreads = new CopyOnWriteArrayList<>(); // the threads of the `threads` pool
     private volatile @Nullable Thread loopThread;
-    private volatile @Nullable Thread sleepingWatchdog; // set while the watchdog waits for the loop's next callback
+    private volatile boolean isLoopInCallbacks;
     private volatile boolean finished;
 
     /**
      * Creates an instance with no pending callbacks.
      *
      * @param loop the client's event loop
-     * @param anyOpen returns whether any call is pending; may be called from any thread
+     * @param watchdog runs a task on another thread after a short delay
      * @param expire fails the calls whose deadline has passed; called with the {@code calls} lock held
      */
-    public Callbacks(EventLoop loop, BooleanSupplier anyOpen, Runnable expire) {
+    public Callbacks(EventLoop loop, Executor watchdog, Runnable expire) {
         this.loop = loop;
-        this.anyOpen = anyOpen;
+        this.watchdog = watchdog;
         this.expire = expire;
         this.threads = new ThreadPoolExecutor(
                 0, Integer.MAX_VALUE, 1, TimeUnit.SECONDS, new SynchronousQueue<>(), this::thread);
@@ -97,10 +97,12 @@ public final class Callbacks {
     public void run() {
         if (!ended.isEmpty()) {
             calls.unlock();
+            isLoopInCallbacks = true;
             try {
-                wakeWatchdog();
+                watch();
                 serve();
             } finally {
+                isLoopInCallbacks = false;
                 calls.lock();
             }
         }
@@ -125,22 +127,20 @@ public final class Callbacks {
         }
     }
 
-    /**
-     * Starts the watchdog, which enforces the deadlines of pending calls even if the event loop is blocked. May be
-     * called from any thread.
-     */
-    void watch() {
-        if (!watched.get() && watched.compareAndSet(false, true) && !tryExecute(this::runWatchdog)) {
-            watched.set(false);
+    /** Schedules the watchdog's next check, unless one is scheduled. */
+    private void watch() {
+        if (!watched.get() && watched.compareAndSet(false, true)) {
+            long before = taken.get();
+            if (!tryExecute(watchdog, () -> check(before))) {
+                watched.set(false);
+            }
         }
     }
 
-    /**
-     * {@return whether a thread accepted the task} The task is rejected if the machine cannot create another thread.
-     */
-    private boolean tryExecute(Runnable work) {
+    /** {@return whether a thread accepted the task} It is rejected if the machine cannot create another thread. */
+    private static boolean tryExecute(Executor executor, Runnable work) {
         try {
-            threads.execute(work);
+            executor.execute(work);
             return true;
         } catch (OutOfMemoryError e) {
             LOG.warn("no thread could be started for callbacks: {}", e.getMessage());
@@ -148,41 +148,17 @@ public final class Callbacks {
         }
     }
 
-    private void runWatchdog() {
-        long openNanos = System.nanoTime();
-        while (System.nanoTime() - openNanos < IDLE_NANOS && !finished) {
-            long beforeSleep = taken.get();
-            awaitCallback();
-            long before = taken.get();
-            LockSupport.parkNanos(this, WATCHDOG_INTERVAL_NANOS);
+    private void check(long takenBefore) {
+        try {
             endInPlaceOfLoop(expire);
-            if (taken.get() == before && !ended.isEmpty()) {
-                tryExecute(this::serve);
+            if (taken.get() == takenBefore && !ended.isEmpty() && !finished) {
+                tryExecute(threads, this::serve);
             }
-            if (anyOpen.getAsBoolean() || taken.get() != beforeSleep) {
-                openNanos = System.nanoTime();
+        } finally {
+            watched.set(false); // Cleared first, so that either this thread or the loop schedules the next check.
+            if (isLoopInCallbacks && !finished) {
+                watch();
             }
-        }
-        watched.set(false);
-        if (anyOpen.getAsBoolean() && !finished) {
-            watch();
-        }
-    }
-
-    /** Lets the watchdog sleep while the loop runs no callback, because nothing can block the loop then. */
-    private void awaitCallback() {
-        sleepingWatchdog = Thread.currentThread(); // Set first, so that either side sees the other's change.
-        if (calls.isLocked() && ended.isEmpty() && !finished) {
-            LockSupport.parkNanos(this, IDLE_NANOS);
-        }
-        sleepingWatchdog = null;
-    }
-
-    private void wakeWatchdog() {
-        Thread sleeping = sleepingWatchdog;
-        if (sleeping != null) {
-            sleepingWatchdog = null;
-            LockSupport.unpark(sleeping);
         }
     }
 
@@ -213,7 +189,6 @@ public final class Callbacks {
         closing.start();
         end.await(closing, Objects.requireNonNullElse(loopThread, closing));
         finished = true;
-        wakeWatchdog();
         threads.setKeepAliveTime(0, TimeUnit.SECONDS);
         createdThreads.forEach(thread -> end.await(thread, thread));
         serve();

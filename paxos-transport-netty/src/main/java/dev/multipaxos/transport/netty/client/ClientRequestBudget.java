@@ -45,11 +45,6 @@ public final class ClientRequestBudget {
         return refusals.get();
     }
 
-    /** {@return whether any call is pending} */
-    public boolean hasPending() {
-        return calls.get() > 0;
-    }
-
     /** {@return the limits and their current usage} */
     @Override
     public String toString() {

@@ -50,7 +50,7 @@ public final class ClientRuntime {
     }
 
     private static final long TIMEOUT_CHECK_NANOS = 20_000_000;
-    private static final long WATCH_CHECK_NANOS = 200_000_000;
+    private static final long WAIT_CHECK_NANOS = 200_000_000;
 
     private final Connector connector;
     private final Callbacks callbacks;
@@ -67,15 +67,15 @@ public final class ClientRuntime {
 
     /**
      * The groups that the next {@link #checkTimeouts} checks for timeouts and retries. Every group with pending calls
-     * is in this set or in {@link #watching}.
+     * is in this set or in {@link #waiting}.
      */
     private final Set<GroupClient> busy = new LinkedHashSet<>();
 
     /**
-     * The groups whose only pending calls are watches, which wait for a query's result to change. There may be
-     * thousands, so they are checked less often.
+     * The groups that only {@link GroupClient#isOnlyWaiting wait for an event}. A process may have thousands, so they
+     * are checked less often.
      */
-    private final Set<GroupClient> watching = new LinkedHashSet<>();
+    private final Set<GroupClient> waiting = new LinkedHashSet<>();
 
     /** The groups that may have new requests to send. */
     private final Queue<GroupClient> toFlush = new ArrayDeque<>();
@@ -83,9 +83,9 @@ public final class ClientRuntime {
     /** The number of events being handled. A handler that closes a connection causes nested events. */
     private int depth;
 
-    private long watchCheckNanos;
+    private long waitCheckNanos;
     private @Nullable Future<?> timeoutCheck;
-    private boolean isCheckForWatches; // whether that check was scheduled while only watches were pending
+    private boolean isCheckSlow; // whether that check was scheduled while no group was busy
     private boolean closed;
 
     public ClientRuntime(
@@ -102,7 +102,7 @@ public final class ClientRuntime {
         this.clusterFactory = cluster;
         this.connector = connector;
         this.callbacks = callbacks;
-        this.watchCheckNanos = connector.nanoTime();
+        this.waitCheckNanos = connector.nanoTime();
         this.foreignServers = new ForeignServers(connector.settings().servers());
         this.cluster = cluster.apply(connector, this);
     }
@@ -244,17 +244,17 @@ public final class ClientRuntime {
     }
 
     private void scheduleTimeoutCheck() {
-        if (closed || (busy.isEmpty() && watching.isEmpty())) {
+        if (closed || (busy.isEmpty() && waiting.isEmpty())) {
             return;
         }
-        boolean isForWatches = busy.isEmpty();
-        if (timeoutCheck != null && isCheckForWatches && !isForWatches) {
+        boolean isSlow = busy.isEmpty();
+        if (timeoutCheck != null && isCheckSlow && !isSlow) {
             timeoutCheck.cancel(false);
             timeoutCheck = null;
         }
         if (timeoutCheck == null) {
-            isCheckForWatches = isForWatches;
-            long nanos = isForWatches ? WATCH_CHECK_NANOS : TIMEOUT_CHECK_NANOS;
+            isCheckSlow = isSlow;
+            long nanos = isSlow ? WAIT_CHECK_NANOS : TIMEOUT_CHECK_NANOS;
             timeoutCheck = connector.loop().schedule(() -> runTask(this::checkTimeouts), nanos, TimeUnit.NANOSECONDS);
         }
     }
@@ -263,10 +263,10 @@ public final class ClientRuntime {
     private void checkTimeouts() {
         timeoutCheck = null;
         long now = connector.nanoTime();
-        if (now - watchCheckNanos >= WATCH_CHECK_NANOS) {
-            watchCheckNanos = now;
-            busy.addAll(watching);
-            watching.clear();
+        if (now - waitCheckNanos >= WAIT_CHECK_NANOS) {
+            waitCheckNanos = now;
+            busy.addAll(waiting);
+            waiting.clear();
         }
         for (GroupClient group : List.copyOf(busy)) {
             group.expire(now);
@@ -275,9 +275,9 @@ public final class ClientRuntime {
             }
             if (!group.isBusy()) {
                 busy.remove(group);
-            } else if (group.isOnlyWatching()) {
+            } else if (group.isOnlyWaiting(now, 2 * WAIT_CHECK_NANOS)) {
                 busy.remove(group);
-                watching.add(group);
+                waiting.add(group);
             } else {
                 wake(group);
             }
@@ -301,6 +301,7 @@ public final class ClientRuntime {
     void expire() {
         long now = connector.nanoTime();
         busy.forEach(group -> group.expire(now));
+        waiting.forEach(group -> group.expire(now));
     }
 
     /** Fails all pending and future calls. Another thread may call this while the loop is in a callback. */

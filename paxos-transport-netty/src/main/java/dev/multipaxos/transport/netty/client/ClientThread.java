@@ -48,17 +48,13 @@ public final class ClientThread {
         this.settings = settings;
         loops = new EventLoops(1, settings.nativeEpoll(), "paxos-client", Level.DEBUG);
         budget = new ClientRequestBudget(settings.callsMax(), settings.bytesMax());
-        callbacks = new Callbacks(loops.next(), this::hasPending, () -> endInPlaceOfLoop(false));
+        callbacks = new Callbacks(loops.next(), Callbacks.WATCHDOG, () -> endInPlaceOfLoop(false));
         router = new CallRouter(new Connector(settings, loops, callbacks.loop(), resolver), callbacks, cluster);
         Certificates certificates = settings.certificates();
         if (certificates != null) {
             certificates.begin(() -> 0);
         }
         callbacks.loop().execute(router::start);
-    }
-
-    private boolean hasPending() {
-        return budget.hasPending() || priorityBudget.hasPending();
     }
 
     public ClientSettings settings() {
@@ -140,7 +136,6 @@ public final class ClientThread {
     private void onSubmitted() {
         flushPending.set(false);
         flushSubmitted();
-        callbacks.watch();
         router.flush();
     }
 

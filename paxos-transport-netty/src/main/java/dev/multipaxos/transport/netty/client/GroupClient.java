@@ -35,6 +35,9 @@ public final class GroupClient {
 
     private final LeaderSilence silence;
 
+    /** The time until the next deadline, at the last call of {@link #expire}. */
+    private long shortestLeftNanos;
+
     /** Whether the group is in the runtime's queue of groups to flush. */
     boolean isFlushDue;
 
@@ -109,9 +112,13 @@ public final class GroupClient {
         return isBusyBesidesNearestReads() || !nearestReads.isEmpty();
     }
 
-    /** {@return whether all pending calls are watches, which wait for a query's result to change} */
-    boolean isOnlyWatching() {
-        return !isBusyBesidesNearestReads() && nearestReads.isOnlyWatching();
+    /**
+     * {@return whether all pending calls are watches, or wait for a leader and have more than the given time left}
+     * Valid after {@link #expire}.
+     */
+    boolean isOnlyWaiting(long now, long leftNanos) {
+        boolean awaitsEvent = locator.isWithoutLeader(now) && shortestLeftNanos > leftNanos && !hasMembershipCalls() && detachedReads.isEmpty() && !locator.isBusy();
+        return (awaitsEvent || !isBusyBesidesNearestReads()) && nearestReads.isOnlyWatching();
     }
 
     private boolean isBusyBesidesNearestReads() {
@@ -316,6 +323,7 @@ public final class GroupClient {
 
     /** Fails the calls whose deadline has passed. */
     void expire(long now) {
+        shortestLeftNanos = Long.MAX_VALUE;
         Predicate<ClientCall<?>> expires = call -> expire(call, now, locator.leader());
         sessions.forEach(session -> session.removeIf(expires));
         queries.removeIf(expires);
@@ -329,6 +337,7 @@ public final class GroupClient {
 
     private boolean expire(ClientCall<?> call, long now, Route route) {
         if (!call.isDone(now)) {
+            shortestLeftNanos = Math.min(shortestLeftNanos, call.deadlineNanos - now);
             if (call.isWatch()) {
                 connector.staleWatches().check(call, route, now);
             }

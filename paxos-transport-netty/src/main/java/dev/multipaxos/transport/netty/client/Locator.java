@@ -26,6 +26,11 @@ public interface Locator {
         return false;
     }
 
+    /** {@return whether no call can be sent to the leader until an event, at which the locator wakes the group} */
+    default boolean isWithoutLeader(long now) {
+        return false;
+    }
+
     /** {@return whether the locator needs {@link #onTime} even if no call is pending} */
     default boolean isBusy() {
         return false;

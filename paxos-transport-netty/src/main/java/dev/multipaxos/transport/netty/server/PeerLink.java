@@ -188,6 +188,7 @@ public final class PeerLink {
                 dialling.close(); // The node may have restarted at another address.
             } else if (!refused || isRefusalExpected) {
                 turn = workingTurn;
+                failures = 0; // An attempt that is under way may have come too early.
                 reconnectNow();
             }
         });
@@ -348,7 +349,7 @@ public final class PeerLink {
     private long backOffNanos() {
         long min = shared.options().reconnectMin().toNanos();
         long max = shared.options().reconnectMax().toNanos();
-        long pause = refused ? max : Backoff.delay(min, max, failures);
+        long pause = refused && !isRefusalExpected ? max : Backoff.delay(min, max, failures);
         failures++;
         return Backoff.jitter(pause);
     }

@@ -70,6 +70,11 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
         return parked.isBusy();
     }
 
+    @Override
+    public boolean isWithoutLeader(long now) {
+        return !leader.isReady(now);
+    }
+
     private int nearestMember() {
         return nearest.node();
     }
