@@ -178,6 +178,10 @@ public final class Journal {
         if (directory.manifest().isFinal()) {
             recordBounds(); // The manifest must not claim that the journal ends before this batch.
         }
+        int lastPageAt = segment.header.bytes() - SegmentHeader.roundUp(1);
+        if (end <= lastPageAt && end + batch.bytes() > lastPageAt) {
+            noteIfReplaced(); // A write of whole pages would give a shortened file its full size again.
+        }
         ByteBuffer[] sources = batch.seal(chainedCrc, segment, end, number + 1, durable, crc);
         int bytes = (int) batch.bytes();
         Writes.all(file, sources, end);
@@ -230,11 +234,7 @@ public final class Journal {
                 number + 1,
                 spare.usedBefore(),
                 SegmentKeys.of(directory.keyring().beginSegment()));
-        try {
-            segment.wasReplaced = !isInPlace(); // Only the size of a sealed segment is checked later.
-        } catch (IOException e) {
-            LOG.debug("{}: could not be checked", path(), e);
-        }
+        noteIfReplaced(); // Only the size of a sealed segment is checked later.
         DiskFile left = file;
         file = spare.file(); // Assigned now, so that close() finds the file even if the following steps fail.
         try {
@@ -291,7 +291,15 @@ public final class Journal {
                     && hasBatch(scan, checkedBatchAt)
                     && hasBatch(scan, lastBatchAt);
             checkedBatchAt = lastBatchAt;
-            return isSame;
+            return isSame && !segment.wasReplaced;
+        }
+    }
+
+    private void noteIfReplaced() {
+        try {
+            segment.wasReplaced |= !isInPlace();
+        } catch (IOException e) {
+            LOG.debug("{}: could not be checked", path(), e);
         }
     }
 
