@@ -13,18 +13,14 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * Measures how long recovery takes after a history, and after one that is ten times as long. The state has 8 bytes, and
@@ -115,22 +111,9 @@ public final class RecoveryTimes {
             long base = Long.parseLong(args[next++]);
             for (long commands : base == 0 ? List.<Long>of() : List.of(base, 10 * base)) {
                 Path directory = Files.createTempDirectory(Files.createDirectories(Path.of(args[0])), "recovery-");
-                new RecoveryTimes(row, commands, directory, freeAddresses()).measure();
+                new RecoveryTimes(row, commands, directory, Scratch.freeAddresses(4)).measure();
             }
         }
-    }
-
-    private static List<String> freeAddresses() throws IOException {
-        List<ServerSocket> sockets = new ArrayList<>();
-        while (sockets.size() < 4) {
-            sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-        }
-        for (ServerSocket socket : sockets) {
-            socket.close();
-        }
-        return sockets.stream()
-                .map(socket -> "127.0.0.1:" + socket.getLocalPort())
-                .toList();
     }
 
     private void measure() throws IOException, InterruptedException {
@@ -140,11 +123,7 @@ public final class RecoveryTimes {
                 fork("restart");
             }
         } finally {
-            try (Stream<Path> files = Files.walk(directory)) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(file);
-                }
-            }
+            Scratch.delete(directory);
         }
     }
 

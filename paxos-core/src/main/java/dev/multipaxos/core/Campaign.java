@@ -115,8 +115,10 @@ final class Campaign {
     void onLeaderLost(boolean campaigns, Effects effects) {
         if (election.phase() == Election.Phase.FOLLOWING) {
             election.onLeaderLost();
-            if (campaigns && election.mayLead()) {
-                preVote(effects);
+            if (campaigns && election.mayLead() && !lease.bars(self)) {
+                election.preVoteEarly(election.nextBallot(acceptor.promised()));
+                requestPreVotes(effects);
+                prepareIfPreVoted(effects);
             }
         }
     }

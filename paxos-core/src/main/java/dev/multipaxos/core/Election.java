@@ -23,7 +23,8 @@ final class Election {
      *
      * @param leader the highest ballot received from a live leader
      * @param seenRound the highest round seen in any ballot
-     * @param attempt the number of campaigns that this node has started since it last heard from a leader
+     * @param attempt the number of campaigns that this node has started since it last heard from a leader. A campaign
+     *     that precedes the node's first election timeout does not count
      * @param preVoted the ballot of the current pre-vote, or {@link Ballot#ZERO} in other phases
      * @param granted the set of nodes that granted the pre-vote, with one bit per member index
      * @param heard the member indexes that the leader has heard from since its last heartbeat
@@ -291,6 +292,21 @@ final class Election {
         heartbeat = parameters.heartbeatTicks();
     }
 
+    /**
+     * Starts a pre-vote before the election timeout. If this node has seen no leader since its start, it may have been
+     * down for long. Its timer then keeps running, and until that expires the node proceeds only if it lacks no chosen
+     * slot. A lagging node therefore gains nothing by being first.
+     */
+    void preVoteEarly(Ballot ballot) {
+        boolean isAtStart = leader.equals(Ballot.ZERO) && attempt == 0;
+        int ticksLeft = countdown;
+        preVote(ballot);
+        if (isAtStart) {
+            attempt = 0;
+            countdown = ticksLeft;
+        }
+    }
+
     boolean isPreVoted() {
         return voterSet().isPhase1Quorum(granted);
     }
@@ -433,9 +449,9 @@ final class Election {
         mayLead = may;
     }
 
-    /** Returns whether a lagging candidate has waited long enough for catch-up. */
+    /** Returns whether a lagging candidate has waited long enough for catch-up; see also {@link #preVoteEarly}. */
     boolean isDoneFetching() {
-        return fetching == 0;
+        return fetching == 0 && attempt > 0;
     }
 
     /** Returns whether a heartbeat or a candidate's retransmission is due, and if so restarts the heartbeat timer. */

@@ -178,9 +178,9 @@ public sealed interface Input {
     record MayGrantLeases(long nanosMax) implements Input {}
 
     /**
-     * The driver (the code that runs the replica) has detected that the leader is gone, without waiting for the
-     * election timeout. From now on, the replica no longer refuses pre-votes on account of that leader. A node that is
-     * not a follower ignores this input.
+     * The driver (the code that runs the replica) has detected that the leader is gone, or knows of none after a start,
+     * without waiting for the election timeout. From now on, the replica no longer refuses pre-votes on account of that
+     * leader. A node that is not a follower ignores this input.
      *
      * @param campaigns whether the replica requests pre-votes immediately, instead of letting other members campaign
      *     first

@@ -57,6 +57,27 @@ class ReplicaQuiescenceTest {
     }
 
     @Test
+    void a_lagging_node_that_campaigns_at_its_start_leads_no_earlier_than_after_a_timeout() {
+        cluster.crash(3);
+        choose("a");
+        cluster.tickAll(cluster.parameters.heartbeatTicks());
+        cluster.crash(1);
+        cluster.restart(3);
+        cluster.step(2, new Input.LeaderLost(false));
+
+        cluster.step(3, new Input.LeaderLost(true));
+        int ticks = 0;
+        for (; !cluster.replica(3).isLeader() && ticks < 4 * cluster.parameters.electionTicks(); ticks++) {
+            cluster.tick(3);
+            cluster.drop(flight -> flight.message() instanceof Message.CatchUpRequest);
+            cluster.settle();
+        }
+
+        assertThat(cluster.replica(3).isLeader()).isTrue();
+        assertThat(ticks).isGreaterThanOrEqualTo(2 * cluster.parameters.electionTicks());
+    }
+
+    @Test
     void slots_are_shed_only_after_they_are_durably_recorded_as_chosen() {
         choose("a");
         cluster.syncAtOnce = false;

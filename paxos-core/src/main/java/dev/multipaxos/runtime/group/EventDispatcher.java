@@ -202,6 +202,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
     public void onReachable(PeerGate.Reachable peer) {
         if (peer.connected()) {
             parts.network().onConnected(peer.node());
+            parts.bootstrapBarrier().request(peer.node());
             admissionControl.disks().connected(peer.node());
             parts.leaderCalls().onConnected(peer.node());
             parts.serviceRequests().onConnected(peer.node());
@@ -235,6 +236,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
     public void onNoted(RuntimeRecord record) {
         if (record instanceof PeerStorageRecord peer) {
             parts.network().handshake().pinned(peer);
+            parts.bootstrapBarrier().request(peer.node());
         } else if (record instanceof BootstrapConfirmedRecord) {
             parts.bootstrapBarrier().confirmed();
         } else if (record instanceof LeaseLimit limit) {

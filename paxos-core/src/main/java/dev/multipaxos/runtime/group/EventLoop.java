@@ -268,6 +268,16 @@ public final class EventLoop {
     }
 
     /**
+     * Starts the first election if it is this member's turn. Called periodically if this member owns the process's
+     * connections. The host decides when its other groups campaign.
+     */
+    public void campaignAtStart() {
+        if (mayRunProtocol()) {
+            parts.failover().campaignAtStart();
+        }
+    }
+
+    /**
      * Expires overdue calls. Called while the loop is blocked on the disk, when its regular deadline check cannot run.
      */
     void expireCalls() {

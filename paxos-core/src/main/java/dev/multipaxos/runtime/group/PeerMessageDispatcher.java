@@ -276,6 +276,7 @@ final class PeerMessageDispatcher implements PeerFrames {
             // because the frame would otherwise have been rejected.
         } else if (controlMessage instanceof ControlMessage.PinRequest) {
             parts.network().send(from, new ControlMessage.PinReply(envelope.storageId()));
+            parts.bootstrapBarrier().request(from); // This follows the response, so that the exchange ends.
         } else if (controlMessage instanceof ControlMessage.PinReply reply
                 && parts.bootstrapBarrier().agrees(from, reply)) {
             parts.storage().noteNow(parts.bootstrapBarrier().record(), replica.promised());

@@ -106,6 +106,12 @@ final class CatalogDriver implements PooledGroup {
         }
         work.afterTurn(loop.nowNanos());
         loop.groupReconciler().follow();
+        if (isTick && node.replica().register().isMember(host.self())) {
+            upgradeIfPossible();
+            if (!isAnnouncing && (!isCurrent || isUndescribed())) {
+                announce();
+            }
+        }
         while (isTick && reporting < REPORTS_AT_ONCE && !reports.isEmpty()) {
             send(reports.remove());
         }
@@ -205,12 +211,6 @@ final class CatalogDriver implements PooledGroup {
     /** Runs the periodic checks, once per heartbeat. */
     void runChecks() {
         Register register = node.replica().register();
-        if (register.isMember(host.self())) {
-            upgradeIfPossible();
-            if (!isAnnouncing && (!isCurrent || isUndescribed())) {
-                announce();
-            }
-        }
         AutomaticJoin join = automaticMembership().join();
         if (isCurrent && (node.replica().isLeader() || (join != null && !join.isDone()))) {
             retireReplacedHosts(register, join);

@@ -16,6 +16,7 @@ import dev.multipaxos.runtime.membership.AutomaticMembership;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.CatalogCommand.CatalogResult;
 import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.HostEntry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -536,9 +537,11 @@ public final class HostCalls {
 
     /**
      * Proposes a command to the catalog, and retries if the catalog refuses it for a reason that may be temporary. For
-     * example, a host that has just started is not in the catalog yet.
+     * example, a host that has just started is not in the catalog yet. A change of the catalog's hosts therefore ends
+     * the pause before the retry.
      */
     private CompletableFuture<Integer> propose(Supplier<CatalogCommand> command, long deadlineNanos) {
+        List<HostEntry> hostsBefore = List.copyOf(catalog.hosts());
         CompletableFuture<CatalogResult> future = host.catalogNode()
                 .propose(command.get(), host.timing().callDeadline())
                 .exceptionallyCompose(this::explained);
@@ -550,7 +553,8 @@ public final class HostCalls {
             } else if (!result.passing() || deadlineNanos - againNanos <= 0) {
                 throw new PaxosException.NotExecuted(result.refusal());
             }
-            return await(() -> false, againNanos).thenCompose(ignored -> propose(command, deadlineNanos));
+            return await(() -> !hostsBefore.equals(List.copyOf(catalog.hosts())), againNanos)
+                    .thenCompose(ignored -> propose(command, deadlineNanos));
         });
     }
 

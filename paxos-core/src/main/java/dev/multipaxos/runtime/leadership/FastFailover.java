@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.leadership;
 
 import dev.multipaxos.core.Ballot;
+import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.loop.Driver;
@@ -15,7 +16,7 @@ import org.slf4j.Logger;
  * Starts an election without waiting for the election timeout when the transport reports that the leader's process has
  * ended. A follower normally refuses pre-votes while it has a leader. Every follower that gets the report stops
  * refusing them, but only one follower campaigns, so that candidates do not compete. If that follower does not win, the
- * election timeout applies as usual.
+ * election timeout applies as usual. The same follower campaigns after a start, as soon as it reaches a quorum.
  *
  * <p>A wrong report cannot depose a working leader, because the members that still hear from the leader refuse the
  * pre-vote. A member that has granted a lease refuses until the lease expires. Owned by the event loop.
@@ -27,12 +28,14 @@ public final class FastFailover {
     private final PeerNetwork network;
     private final PeerDiskStatus disks;
     private final FitnessReports fitness;
+    private final Ballot promisedAtStart;
 
     public FastFailover(Driver driver, PeerNetwork network, PeerDiskStatus disks, FitnessReports fitness) {
         this.driver = driver;
         this.network = network;
         this.disks = disks;
         this.fitness = fitness;
+        this.promisedAtStart = driver.replica().promised();
     }
 
     /** Handles the report that a peer's process has ended. */
@@ -46,6 +49,29 @@ public final class FastFailover {
         Ballot promised = replica.promised();
         boolean hasCandidate = promised.node() != node && replica.leaderBallot().isBelow(promised);
         driver.handle(new Input.LeaderLost(!hasCandidate && firstCandidate(replica) == replica.self()));
+    }
+
+    /**
+     * Campaigns if this member is the first candidate of a connected quorum, and has neither heard from a leader nor
+     * made a promise since its start. If a leader exists, the pre-vote is refused, as after a wrong report.
+     */
+    public void campaignAtStart() {
+        Replica replica = driver.replica();
+        if (replica.leaderBallot().equals(Ballot.ZERO)
+                && replica.promised().equals(promisedAtStart)
+                && reachesQuorum(replica)
+                && firstCandidate(replica) == replica.self()) {
+            driver.handle(new Input.LeaderLost(true));
+        }
+    }
+
+    private boolean reachesQuorum(Replica replica) {
+        Configuration members = replica.register().members();
+        long reachable = members.bit(replica.self());
+        for (int node : network.connected()) {
+            reachable |= members.bit(node);
+        }
+        return members.isPhase1Quorum(reachable);
     }
 
     /** Returns the member with the highest priority that is reachable and fit to lead. The lowest id breaks a tie. */

@@ -166,6 +166,7 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
             tickedNanos += due * tickNanos;
             loop.pass(Math.min(due, ticksPerTurnMax), 1, nowNanos);
             loop.probeLinks();
+            loop.campaignAtStart();
         }
         if (nowNanos - checkedNanos >= CHECK_INTERVAL_NANOS) {
             checkedNanos = nowNanos;

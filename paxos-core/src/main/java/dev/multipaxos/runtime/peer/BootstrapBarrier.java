@@ -85,7 +85,19 @@ public final class BootstrapBarrier {
         return awaited;
     }
 
-    /** Periodically asks the members that have not responded. */
+    /**
+     * Asks a member at once, if its confirmation is still needed. A request and its response get through only when both
+     * nodes are connected and have durably recorded each other's storage id. A node therefore asks when it has
+     * connected and when its record is durable. It also asks in return for a request, because the member may have been
+     * the last to become ready.
+     */
+    public void request(int member) {
+        if (!done && !enough && silent.contains(member)) {
+            sendRequest.accept(member);
+        }
+    }
+
+    /** Periodically asks the members that have not responded, because frames may be lost. */
     public void sendRequests(long nowNanos) {
         if (done || enough) {
             return;

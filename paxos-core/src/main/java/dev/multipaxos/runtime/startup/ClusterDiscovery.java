@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -71,6 +72,7 @@ public final class ClusterDiscovery {
     private long polledNanos;
     private long listenedNanos;
     private boolean isInRound;
+    private Set<String> membersAtRound = Set.of(); // the members that had tried to connect when the last round began
     private long roundNanos; // when the current round began, or when the next one is due
     private @Nullable CompletableFuture<DiscoveryRequests.Outcome> idRequest;
     private volatile String reason = "it is contacting the listed addresses";
@@ -173,13 +175,14 @@ public final class ClusterDiscovery {
         CompletableFuture<DiscoveryRequests.Outcome> requested = idRequest;
         if (requested != null) {
             return requested.isDone() ? onId(requested.join()) : null;
-        } else if (!isInRound && nowNanos - roundNanos < 0) {
+        } else if (!isInRound && !isRoundDue(nowNanos)) {
             return null;
         } else if (!isInRound && !directory.isStillEmpty()) {
             return resumed();
         } else if (!isInRound) {
             isInRound = true;
             roundNanos = nowNanos;
+            membersAtRound = responder.members();
             round.clear();
         }
         Stream.concat(listed.stream(), responder.members().stream())
@@ -187,6 +190,11 @@ public final class ClusterDiscovery {
                 .forEach(address -> round.computeIfAbsent(address, to -> requests.send(to, false)));
         boolean isComplete = round.values().stream().allMatch(CompletableFuture::isDone);
         return isComplete || nowNanos - roundNanos >= ROUND_NANOS ? evaluate(isComplete, nowNanos) : null;
+    }
+
+    /** A new member ends the pause, because it has just bootstrapped the cluster or shows where the cluster is. */
+    private boolean isRoundDue(long nowNanos) {
+        return nowNanos - roundNanos >= 0 || !membersAtRound.containsAll(responder.members());
     }
 
     private @Nullable MemberOptions evaluate(boolean isComplete, long nowNanos) throws WireException {
@@ -217,6 +225,7 @@ public final class ClusterDiscovery {
                 return identified(bootstrap.node(), bootstrap.bootstrapRecord(), List.of());
             }
             reason = "all listed directories are empty, and it is listening for other members before it bootstraps";
+            roundNanos = nowNanos + Math.min(roundNanos - nowNanos, LISTEN_NANOS - listenedNanos);
         }
         return null;
     }

@@ -98,8 +98,21 @@ class BootstrapBarrierTest {
     }
 
     @Test
+    void a_member_is_asked_at_once_only_while_its_acknowledgement_is_needed() {
+        BootstrapBarrier wait = wait(4, false);
+        wait.request(2);
+        wait.agrees(2, KNOWN);
+        wait.request(2);
+        wait.request(9);
+        wait.agrees(3, KNOWN);
+        wait.request(4);
+        assertThat(asked).containsExactly(2);
+    }
+
+    @Test
     void a_confirmed_storage_sends_no_requests() {
         BootstrapBarrier wait = wait(3, true);
+        wait.request(2);
         wait.sendRequests(10 * ASK_NANOS);
         assertThat(asked).isEmpty();
         assertThat(wait.isDone()).isTrue();

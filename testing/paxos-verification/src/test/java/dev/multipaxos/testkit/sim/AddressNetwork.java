@@ -172,6 +172,10 @@ final class AddressNetwork implements TimeSource {
                 link.target = target;
                 link.sender = theirs.node();
                 receiver().onPeerConnected(node);
+                AddressNetwork.Link back = target.links.get(theirs.node());
+                if (back != null) { // Like the real transport, the target ends its backoff when the peer connects.
+                    back.attemptNanos = nowNanos;
+                }
             }
         }
 

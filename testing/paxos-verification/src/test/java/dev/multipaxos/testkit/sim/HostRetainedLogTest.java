@@ -128,6 +128,8 @@ class HostRetainedLogTest {
             }
 
             crashAll();
+            // The end of the feed need not cover the interrupted commands, which the new leader may still recover.
+            await(world.propose(1 + (round + 1) % 3, "a", LONG));
 
             assertComplete(1 + (round + 1) % 3, before);
         }
@@ -137,7 +139,7 @@ class HostRetainedLogTest {
     @ParameterizedTest
     @EnumSource(names = {"STORED", "SMALL"})
     void the_log_follows_a_group_whose_replicas_all_move_at_once(Ledger.Kind kind) {
-        world.retention = world.retention.withTransferBytesPerSecond(64 << 10);
+        world.retention = world.retention.withTransferBytesPerSecond(24 << 10);
         create(6, kind);
         List<Integer> old = hosts();
         world.write(old.get(0), "a", 4);

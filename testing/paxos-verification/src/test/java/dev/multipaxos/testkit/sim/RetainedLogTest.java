@@ -9,6 +9,7 @@ import dev.multipaxos.ChangeFeed.Position;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Members;
 import dev.multipaxos.runtime.group.GroupRuntime;
+import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.storage.disk.DiskFile;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -83,10 +84,17 @@ class RetainedLogTest {
         cluster.await("the new node is ready", LONG, nodes.get(index)::isReady);
     }
 
+    /**
+     * The slots after the member's snapshot reach the journal through the protocol. The journal counts them as chosen
+     * only from its next mark on, which may follow later.
+     */
     private void assertHoldsLog(int index) {
+        long last = before.get(before.size() - 1).position().slot();
+        JournalWriter journal = group(index).assembly().storage().writer();
 
-        assertThat(group(index).assembly().storage().writer().chosenSlots(0).lastFrom(cursor.slot()))
-                .isGreaterThanOrEqualTo(before.get(before.size() - 1).position().slot());
+        assertThat(group(index).replica().chosenUpTo()).isGreaterThanOrEqualTo(last);
+        assertThat(journal.chosenSlots(0).lastFrom(cursor.slot()))
+                .isGreaterThanOrEqualTo(Math.min(last, journal.durablyChosenUpTo()));
     }
 
     @Test
