@@ -88,10 +88,15 @@ class SnapshotsTest {
         return node.propose(1L).join();
     }
 
+    /** A member with a quorum soon executes the raise of its feature level, so this one has none. */
+    @Test
+    void a_node_that_has_executed_no_slot_takes_no_snapshot() {
+        assertThat(cluster.start(1).snapshot().join()).isZero();
+    }
+
     @Test
     void a_node_starts_from_its_snapshot_and_replays_only_the_commands_after_it() {
         PaxosNode<Long, Long> node = single.start(1);
-        assertThat(node.snapshot().join()).as("no slot has been executed").isZero();
         for (int i = 0; i < 50; i++) {
             increment(node);
         }

@@ -1,7 +1,6 @@
 package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.util.Delays;
-import java.util.concurrent.Executor;
 import dev.multipaxos.util.OneLineLog;
 import io.netty.channel.EventLoop;
 import java.util.List;
@@ -9,6 +8,7 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;

@@ -117,7 +117,11 @@ public final class GroupClient {
      * Valid after {@link #expire}.
      */
     boolean isOnlyWaiting(long now, long leftNanos) {
-        boolean awaitsEvent = locator.isWithoutLeader(now) && shortestLeftNanos > leftNanos && !hasMembershipCalls() && detachedReads.isEmpty() && !locator.isBusy();
+        boolean awaitsEvent = locator.isWithoutLeader(now)
+                && shortestLeftNanos > leftNanos
+                && !hasMembershipCalls()
+                && detachedReads.isEmpty()
+                && !locator.isBusy();
         return (awaitsEvent || !isBusyBesidesNearestReads()) && nearestReads.isOnlyWatching();
     }
 
