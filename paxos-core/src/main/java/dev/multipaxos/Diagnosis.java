@@ -350,7 +350,7 @@ final class Diagnosis {
             add(
                     Reason.CLIENTS_NEAR_LIMIT,
                     clients.open() + " of at most " + clients.limit() + " client connections are open",
-                    "Clients beyond the limit are refused. Close unused clients, or raise"
+                    "Further clients need room on another member. Close unused clients, or raise"
                             + " NettyOptions.withClientConnectionsMax and the process's limit on file descriptors"
                             + " (ulimit -n)");
         }

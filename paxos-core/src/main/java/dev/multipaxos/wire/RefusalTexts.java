@@ -1,5 +1,6 @@
 package dev.multipaxos.wire;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +16,7 @@ public final class RefusalTexts {
     public static final String UNREACHABLE = "the requested member does not respond: ";
 
     private static final String NOT_JOINED = " has an empty directory and has not joined its cluster yet";
+    private static final String OTHER_MEMBERS = ". The other members are at ";
     private static final String STARTING = " is starting; try again";
     private static final String SAME_ADDRESS = " at the same address; otherwise check the members' addresses";
     private static final String NOT_READY_REGEX =
@@ -37,6 +39,19 @@ public final class RefusalTexts {
      */
     public static String addressAdvice(int found, int intended) {
         return ". This is expected while node " + found + " replaces node " + intended + SAME_ADDRESS;
+    }
+
+    /** {@return the end of the reason with which a member refuses a client for lack of room} */
+    public static String otherMembers(List<String> addresses) {
+        return addresses.isEmpty() ? "" : OTHER_MEMBERS + String.join(", ", addresses);
+    }
+
+    /** {@return the addresses that {@link #otherMembers} has put at the end of a text} */
+    public static List<String> otherMembersIn(String text) {
+        int start = text.indexOf(OTHER_MEMBERS);
+        return start < 0
+                ? List.of()
+                : List.of(text.substring(start + OTHER_MEMBERS.length()).split(", ", -1));
     }
 
     /** {@return the code of a failed connection, whose text either side has reported} */

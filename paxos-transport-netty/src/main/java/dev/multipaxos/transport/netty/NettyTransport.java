@@ -49,9 +49,9 @@ import org.slf4j.Logger;
  * layout is described in {@code docs/internals/transport.md}.
  *
  * <b>Threads.</b> The transport runs {@link NettyOptions#eventLoopThreads} threads named {@code paxos-netty-N}. For
- * each host name that it is resolving, it also runs a thread {@code paxos-netty-resolver}. The methods {@link #start} and
- * {@link #close} block, and must not be called from the transport's own threads. All other methods may be called from
- * any thread and do not block.
+ * each host name that it is resolving, it also runs a thread {@code paxos-netty-resolver}. The methods {@link #start}
+ * and {@link #close} block, and must not be called from the transport's own threads. All other methods may be called
+ * from any thread and do not block.
  *
  * A transport cannot be restarted after it is closed.
  */
@@ -510,7 +510,8 @@ public final class NettyTransport implements Transport {
 
     /**
      * Writes as much queued data as the sockets accept, closes every connection and joins every thread, except
-     * one that waits for a slow name server. The receiver may be called until this method returns, but not afterwards. Calling this method again has no effect.
+     * one that waits for a slow name server. The receiver may be called until this method returns, but not
+     * afterwards. Calling this method again has no effect.
      *
      * @throws IllegalStateException if called from one of the transport's own threads
      */

@@ -45,7 +45,7 @@ class ClientLimitTest {
 
     private PaxosClient<Long, Long> client() {
         PaxosClient<Long, Long> client = PaxosClient.builder(Codec.int64(), Codec.int64())
-                .servers(cluster.address(1), cluster.address(2), cluster.address(3))
+                .servers(cluster.address(1)) // When this member is full, its refusal must lead to the others.
                 .start();
         clients.add(client);
         return client;

@@ -151,6 +151,8 @@ final class LeakCheckExclusions {
             transport.netty.connection.Connection silentIntervals waitingProgress
             transport.netty.server.InboundConnections activities
             transport.netty.server.MemberAddresses addresses
+            transport.netty.io.EventLoops dialled
+            transport.netty.io.Resolver connected
             transport.netty.server.PeerActivity reads
             transport.netty.server.SilenceDetector *
             transport.netty.NettyTransport peers

@@ -185,7 +185,7 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     }
 
     /** {@return whether the link is opening its next connection, or is about to} */
-    public boolean isMoving() {
+    private boolean isMoving() {
         return race != null || nextRace != null;
     }
 
@@ -298,21 +298,17 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
         return true;
     }
 
-    /** Backs off. Moves to the next server instead if this one has kept the client waiting for a retry interval. */
+    /** Backs off. Then moves to the next server if this one has kept the client waiting for a retry interval. */
     public void pauseOrMoveOn(String why) {
-        if (isMoving() || !hasLasted(pausedSinceNanos)) {
-            pause();
+        pause();
+        if (isMoving() || pausedSinceNanos == null || notBeforeNanos - pausedSinceNanos < connector.retryNanos()) {
             return;
         }
         lastError = server + ": " + why;
         if (servers.isMember(server)) { // At another address, a load balancer may pick another member.
             servers.skip(server);
         }
-        connectAfter(0);
-    }
-
-    private boolean hasLasted(@Nullable Long sinceNanos) {
-        return sinceNanos != null && connector.nanoTime() - sinceNanos >= connector.retryNanos();
+        connectAfter(Math.max(0, notBeforeNanos - connector.nanoTime()));
     }
 
     private void stopMoving() {
@@ -424,7 +420,7 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     private void onRefusedAsFull(HostPort address) {
         if (fullSinceNanos == null) {
             fullSinceNanos = connector.nanoTime();
-        } else if (hasLasted(fullSinceNanos)
+        } else if (connector.nanoTime() - fullSinceNanos >= connector.retryNanos()
                 && servers.failures() > servers.others(address).size()) {
             loop.execute(() -> runtime.runTask(user::onNoRoom));
         }
@@ -464,6 +460,7 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
 
     private void adopt(HostPort address, ConnectionAttempt winner) {
         server = address;
+        untried = 0;
         pausedSinceNanos = null;
         ConnectionActivity measured = new ConnectionActivity(connector.nanoTime(), winner.handshakeNanos());
         activity = measured;
@@ -573,6 +570,9 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     public void onProblem(HostPort address, ErrorCode code, String what, @Nullable Channel channel) {
         servers.failed(address);
         runtime.foreignServers().onRejected(address, code);
+        if (code == ErrorCode.TOO_MANY_CLIENTS && servers.reported().isEmpty()) {
+            servers.learnFromRefusal(what);
+        }
         lastError = address + ": " + what;
         String alike = Connection.withoutLocalPort(channel, lastError);
         if (!errorsLogged.contains(alike)) {

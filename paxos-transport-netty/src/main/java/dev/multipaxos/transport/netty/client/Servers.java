@@ -1,8 +1,10 @@
 package dev.multipaxos.transport.netty.client;
 
+import dev.multipaxos.Membership;
 import dev.multipaxos.transport.netty.client.connect.Target;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.util.Backoff;
+import dev.multipaxos.wire.RefusalTexts;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -57,6 +59,21 @@ public final class Servers {
         all.addAll(addresses.values());
         known = new ArrayList<>(all);
         avoidedUntilNanos.keySet().retainAll(all);
+    }
+
+    /** Adds the members that a full server has listed, because the client may have no other seed. */
+    void learnFromRefusal(String reason) {
+        Set<HostPort> all = new LinkedHashSet<>(known);
+        for (String address : RefusalTexts.otherMembersIn(reason)) {
+            try {
+                if (all.size() < seeds.size() + Membership.MEMBERS_MAX) {
+                    all.add(HostPort.parseRemote(address));
+                }
+            } catch (IllegalArgumentException e) {
+                return; // The text was clipped.
+            }
+        }
+        known = new ArrayList<>(all);
     }
 
     /** {@return the member addresses that were last reported} */

@@ -26,6 +26,8 @@ import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
@@ -55,6 +57,7 @@ public final class EventLoops implements AutoCloseable {
     private final ChannelFactory<? extends Channel> sockets;
     private final LongSupplier clock;
     private final ByteBufAllocator allocator;
+    private final Set<Channel> dialled = ConcurrentHashMap.newKeySet();
     private final List<Thread> started = new CopyOnWriteArrayList<>();
 
     /**
@@ -189,12 +192,19 @@ public final class EventLoops implements AutoCloseable {
     public Bootstrap client(EventLoop loop, Duration connectDeadline, ChannelHandler handler) {
         return new Bootstrap()
                 .group(loop)
-                .channelFactory(sockets)
+                .channelFactory((ChannelFactory<Channel>) this::newSocket)
                 .option(ChannelOption.ALLOCATOR, allocator)
                 .option(ChannelOption.TCP_NODELAY, true)
                 .option(ChannelOption.SO_KEEPALIVE, true)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) connectDeadline.toMillis())
                 .handler(handler);
+    }
+
+    private Channel newSocket() {
+        Channel socket = sockets.newChannel();
+        dialled.add(socket);
+        socket.closeFuture().addListener(closed -> dialled.remove(socket));
+        return socket;
     }
 
     /**
@@ -217,9 +227,24 @@ public final class EventLoops implements AutoCloseable {
     /** Closes every socket and waits until every thread has ended. */
     @Override
     public void close() {
+        // A loop of Netty 4.2 closes no socket if its shutdown begins while it runs tasks.
+        for (EventExecutor loop : group) {
+            if (!loop.isShuttingDown()) {
+                loop.execute(this::closeOwnSockets);
+            }
+        }
         group.shutdownGracefully(0, 5, TimeUnit.SECONDS);
         group.terminationFuture().awaitUninterruptibly();
         started.forEach(Threads::join); // The threads of a terminated group may still be exiting.
+    }
+
+    /** Closes the outbound sockets of the calling loop, without waiting for TLS to say goodbye. */
+    private void closeOwnSockets() {
+        for (Channel socket : dialled) {
+            if (socket.isRegistered() && socket.eventLoop().inEventLoop()) {
+                socket.unsafe().close(socket.voidPromise());
+            }
+        }
     }
 
     /** {@return whether an executor terminates in time} An interrupt does not end the wait, and is preserved. */

@@ -170,11 +170,12 @@ public final class InboundConnections extends ChannelInitializer<Channel> {
                     connection.drop();
                 });
         String refusal = slots.admit(claim);
-        if (refusal == null) {
-            handshakeCount.decrementAndGet();
-            channel.closeFuture().addListener(ended -> slots.release(claim));
+        if (refusal != null) {
+            return refusal + RefusalTexts.otherMembers(members.all());
         }
-        return refusal;
+        handshakeCount.decrementAndGet();
+        channel.closeFuture().addListener(ended -> slots.release(claim));
+        return null;
     }
 
     /** Registers a client that has a slot, and returns its id. */

@@ -2,6 +2,7 @@ package dev.multipaxos.transport.netty.server;
 
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.tls.CertificateNames;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,10 @@ public final class MemberAddresses {
     @Nullable
     HostPort get(int member) {
         return addresses.get(member);
+    }
+
+    List<String> all() {
+        return addresses.values().stream().map(HostPort::toString).toList();
     }
 
     /** {@return whether a certificate identifies one of the members} */

@@ -187,8 +187,8 @@ final class FlowMutants {
                                 "server/RelayPipe",
                                 "RELAY_ALTERS_REQUESTS",
                                 "a relay changes the bytes that carry a request's session and sequence number",
-                                "other.writeAndFlush(bytes)",
-                                "other.writeAndFlush(((io.netty.buffer.ByteBuf) bytes).setLong(5, 1).setLong(13, 1))")
+                                "(ByteBuf) bytes, memory",
+                                "((ByteBuf) bytes).setLong(5, 1).setLong(13, 1), memory")
                         .foundBy(PIPE),
                 Mutant.netty(
                                 "server/InboundConnections",
@@ -215,7 +215,7 @@ final class FlowMutants {
                                 "server/Relay",
                                 "RELAYS_LOOP",
                                 "a relayed connection can be relayed again",
-                                "hello.forMember(0)",
+                                "hello.asRelayed()",
                                 "hello")
                         .foundBy(RELAYS + "a_connection_is_not_relayed_twice_even_if_the_addresses_form_a_cycle"),
                 Mutant.netty(

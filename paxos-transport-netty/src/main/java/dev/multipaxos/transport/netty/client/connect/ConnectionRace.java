@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Connects to a {@link Target}. The target's own address gets a head start. If that address fails or stays silent, the
  * race asks the members at other addresses to relay the connection, one after another, as in RFC 8305. The first
- * complete handshake wins. If the target has no room for another client, the other members are asked in turn. Owned by one event loop.
+ * complete handshake wins. If the target has no room for another client, the other members are asked in turn.
+ * Owned by one event loop.
  */
 public final class ConnectionRace implements ConnectionAttempt.Owner {
     /** How often a relay's address is asked again, in case it is a load balancer that picks a better member. */

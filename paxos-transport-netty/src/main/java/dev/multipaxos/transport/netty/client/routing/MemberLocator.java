@@ -179,7 +179,7 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
 
     @Override
     public void onLeaderTimeout(long silentNanos) {
-        if (leader.isMoving()) { // The link has sent nothing, and the next connection has its own timeout.
+        if (!leader.isReady(connector.nanoTime())) { // The link holds the calls back, so no response is due.
             calls.restartWait();
             return;
         }
@@ -234,7 +234,6 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
     private final class LeaderEvents implements ServerLink.User {
         @Override
         public void onConnected() {
-            calls.restartWait();
             leaderVersion.connected(leader.knowsChanges());
             membershipCalls.onConnected();
             onReady();
@@ -242,6 +241,7 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
 
         @Override
         public void onReady() {
+            calls.restartWait();
             runtime.wake(calls);
         }
 
