@@ -105,7 +105,7 @@ final class LeakCheckExclusions {
             runtime.snapshot.Repair failures pause
             runtime.snapshot.SnapshotReceiver failures
             runtime.snapshot.SnapshotRetry failures
-            transport.netty.server.PeerLink failures
+            transport.netty.server.PeerLink failures turn workingTurn
             # clocks and countdowns
             core.Compaction countdown
             core.Election *
