@@ -292,19 +292,21 @@ public final class FeatureLevelUpgrade {
      *       that its application can be rolled back. On hosts, it also supports what {@link #trust} describes.
      *   <li>If the group is new, or lacks a feature that it needs, the member supports what it last announced.
      *   <li>If the group is new and this node has never met the member, the member runs the same library as this node.
-     *       It also runs the same version of the application, unless the hosts' catalog records that version.
+     *       It also runs the same version of the application, unless the hosts' catalog records that version. If
+     *       the group lacks a feature, this also holds for a member that this node has met only before its restart.
      * </ol>
      */
     private FeatureLevels ofOffline(int member, FeatureLevels known) {
         FeatureLevels levels =
                 ofHosts == null ? FeatureLevels.NONE : ofHosts.now().raisedTo(FeatureLevels.EVENTS);
         boolean isNew = hasNoSession() && hasCaughtUp();
-        if (isNew && !handshake.hasMet(member)) {
+        boolean lacksFeature = !known.covers(needed());
+        if (isNew && !(lacksFeature ? handshake.hasAnnounced(member) : handshake.hasMet(member))) {
             FeatureLevels own = identity.levels();
             return levels.raisedTo(new FeatureLevels(own.level(), ofHosts == null ? own.version() : 0, 0, 0));
         }
         FeatureLevels announced = handshake.levels(member);
-        return levels.raisedTo(isNew || !known.covers(needed()) ? announced : announced.common(FeatureLevels.STANDARD));
+        return levels.raisedTo(isNew || lacksFeature ? announced : announced.common(FeatureLevels.STANDARD));
     }
 
     /**

@@ -556,7 +556,7 @@ public final class Handshake {
     }
 
     /** {@return whether a peer has announced its levels since this node started} */
-    private boolean hasAnnounced(int node) {
+    boolean hasAnnounced(int node) {
         KnownStorage storage = storages.get(node);
         return storage != null && storage.hasAnnounced();
     }

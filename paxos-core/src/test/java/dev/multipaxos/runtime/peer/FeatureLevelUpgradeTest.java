@@ -12,6 +12,7 @@ import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfig.InitialMember;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.wire.peer.HelloCodec;
 import java.util.List;
 import java.util.Set;
@@ -104,6 +105,18 @@ class FeatureLevelUpgradeTest {
         handshake.require(FeatureLevels.STANDARD);
 
         assertThat(handshake.lack(3)).isEmpty();
+    }
+
+    @Test
+    void a_new_group_enables_timers_without_a_member_that_the_leader_has_met_only_before_its_restart() {
+        FeatureLevels own = new FeatureLevels(FeatureLevels.KNOWN, 0, 0, 0);
+        usesEvents = true;
+        FeatureLevelUpgrade upgrade = featureLevelUpgrade(own);
+        upgrade.observe(() -> InstanceId.PENDING, () -> true);
+        handshake.pinned(new KnownStorage(0, 3, 3).peerStorageRecord());
+        connectPeer(2, 1, own);
+
+        assertThat(next(upgrade).covers(FeatureLevels.EVENTS)).isTrue();
     }
 
     @Test
