@@ -80,7 +80,7 @@ class ClientFailoverTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 400, 900})
+    @ValueSource(ints = {0, 400, 1_800})
     void a_failover_costs_the_members_two_connections_even_if_they_are_slow(int handshakeMillis) {
         try (SteppedClient client = connected(Kind.PAXOS_CLIENT)) {
             client.cluster.handshakeMillis = handshakeMillis;

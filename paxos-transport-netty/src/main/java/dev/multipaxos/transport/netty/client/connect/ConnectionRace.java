@@ -40,7 +40,6 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
     private String relayError = "";
     private boolean isRelayFull;
     private boolean isTargetFull;
-    private boolean hasWaitedForHandshake;
     private @Nullable ConnectionAttempt anyMember; // accepts the member at a relay's address instead of the target
     private boolean isDone;
 
@@ -95,8 +94,6 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
             return;
         }
         if (isTargetBusy()) {
-            hasWaitedForHandshake = true;
-            tryNextAfter(Math.max(0, dialer.retryNanos() - Dialer.HEAD_START_NANOS));
             return;
         }
         ConnectionAttempt waiting = running.stream()
@@ -123,12 +120,11 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
     }
 
     /**
-     * {@return whether the target deserves the time of a slow response before other members are asked} A busy member
+     * {@return whether the target gets the whole handshake timeout before other members are asked} A busy member
      * accepts the TCP connection long before it responds, and relayed connections would only add to its load.
      */
     private boolean isTargetBusy() {
-        return !hasWaitedForHandshake
-                && !hasTriedOthers
+        return !hasTriedOthers
                 && direct.isAccepted()
                 && reachability.reachesMembers()
                 && !reachability.wasBypassed(target.address());
