@@ -71,8 +71,10 @@ class ClientLimitTest {
     @Test
     void the_clients_of_all_members_write_and_a_further_one_fails_but_repair_still_works() throws IOException {
         cluster.customizer = (id, builder) -> {
-            transports.put(id, NettyTransport.tcp(NettyOptions.defaults().withClientConnectionsMax(LIMIT)));
-            builder.transport(transports.get(id));
+            NettyTransport transport =
+                    NettyTransport.tcp(NettyOptions.defaults().withClientConnectionsMax(LIMIT));
+            transports.put(id, transport);
+            builder.transport(transport);
         };
         cluster.startAll().awaitLeader();
         for (int count = 1; count <= 3 * LIMIT; count++) {

@@ -28,7 +28,7 @@ class LoopbackAddressTest {
     private final List<PaxosNode<Long, Long>> nodes = new ArrayList<>();
 
     static boolean hasIpv6() {
-        try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getByName("::1"))) {
+        try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getAllByName("::1")[0])) {
             return probe.isBound();
         } catch (IOException e) {
             return false;

@@ -11,6 +11,7 @@ import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.RefusalTexts;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class ClientSlotsTest {
@@ -24,8 +25,8 @@ class ClientSlotsTest {
         return new Claim(DIRECT, name, () -> evicted.add(name + number));
     }
 
-    private static void assertRefused(String reason) {
-        assertThat(RefusalTexts.codeOfConnection(reason)).isEqualTo(ErrorCode.TOO_MANY_CLIENTS);
+    private static void assertRefused(@Nullable String reason) {
+        assertThat(RefusalTexts.codeOfConnection(String.valueOf(reason))).isEqualTo(ErrorCode.TOO_MANY_CLIENTS);
     }
 
     @Test

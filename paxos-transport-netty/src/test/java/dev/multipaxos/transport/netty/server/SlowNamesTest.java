@@ -34,7 +34,7 @@ class SlowNamesTest {
         if (hanging.contains(host)) {
             testEnded.join();
         }
-        return new InetAddress[] {InetAddress.getByName("127.0.0.1")};
+        return InetAddress.getAllByName("127.0.0.1");
     });
 
     @AfterEach
@@ -77,10 +77,11 @@ class SlowNamesTest {
             hanging.add(name.host());
 
             // Relays and requests resolve the name in the same way.
-            assertThat(resolve(name)).isCompletedWithValue(new InetSocketAddress("127.0.0.1", port));
+            assertThat(resolve(name))
+                    .isCompletedWithValue(new InetSocketAddress(InetAddress.getAllByName("127.0.0.1")[0], port));
             WriteQueue queue = peer.writeQueue(20_000);
             while (queue == peer.writeQueue(1)) { // The member announces its frame kinds after its hello.
-                Thread.yield();
+                Thread.onSpinWait();
                 queue = peer.writeQueue(20_000);
             }
             queue.offer(Bytes.utf8("x".repeat(20_000)), Bytes.EMPTY);
