@@ -29,6 +29,7 @@ import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.runtime.loop.SteppedLoop;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.monitoring.Meters;
@@ -82,6 +83,7 @@ class FollowerReadsTest {
             new Outbox(port(Transport.class), IDENTITY, journal, node -> false, links),
             apply,
             new LeaseClock(TimeSource.SYSTEM, 0, 0),
+            new SteppedLoop().deadlines(),
             1_000,
             1_000,
             FIRST_TOKEN);

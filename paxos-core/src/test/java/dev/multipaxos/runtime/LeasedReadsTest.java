@@ -34,6 +34,7 @@ import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.runtime.loop.SteppedLoop;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.monitoring.Meters;
@@ -151,6 +152,7 @@ class LeasedReadsTest {
                     new PeerLinks(Timing.defaults(), new TurnClock(TimeSource.SYSTEM))),
             apply,
             clock,
+            new SteppedLoop().deadlines(),
             1_000,
             1_000,
             1);

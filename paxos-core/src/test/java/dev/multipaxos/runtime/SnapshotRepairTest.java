@@ -18,7 +18,9 @@ import dev.multipaxos.runtime.group.EventDispatcher;
 import dev.multipaxos.runtime.journal.JournalHost;
 import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.runtime.journal.JournalWriter;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.SteppedLoop;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.session.SessionRules;
@@ -90,7 +92,9 @@ class SnapshotRepairTest {
             from -> Long.MAX_VALUE,
             slot -> {},
             slot -> {});
-    private final Snapshots snapshots = new Snapshots(1, ON_DEMAND, PAST, apply, job, journal, trim, event -> {});
+    private final SteppedLoop loop = new SteppedLoop();
+    private final Snapshots snapshots =
+            new Snapshots(1, ON_DEMAND, PAST, apply, job, journal, trim, event -> {}, loop.deadlines());
 
     private void executeUpTo(long slot) {
         for (long next = apply.executedUpTo() + 1; next <= slot; next++) {
@@ -105,7 +109,7 @@ class SnapshotRepairTest {
     }
 
     private boolean isTaken() {
-        snapshots.startIfDue();
+        loop.passActively(Deadlines.POLL_NANOS);
         work();
         return job.hasWork();
     }

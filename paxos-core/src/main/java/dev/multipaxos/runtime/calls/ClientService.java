@@ -357,7 +357,7 @@ public final class ClientService {
     /**
      * Notifies subscribed clients when the members or their addresses change. Clients need these updates because all
      * the members that a client knows may eventually be replaced. This method also reports the cluster's instance id
-     * once that id is known. Called periodically.
+     * once that id is known.
      */
     public void publishMembers() {
         Map<Integer, String> now = members.get();

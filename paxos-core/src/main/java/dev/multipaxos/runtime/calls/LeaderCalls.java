@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.EncodedService;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.StopReason;
@@ -30,6 +31,8 @@ public final class LeaderCalls {
     private final ServiceRequestHandler local;
     private final Mailbox<? extends CallEvents> mailbox;
     private final TimeSource time;
+    private final Deadlines.Timer expiry;
+    private final Deadlines.Timer retry;
     private final Map<Long, LeaderCall<?>> pending = new LinkedHashMap<>(); // by id
     private long lastId;
     private volatile int leader; // 0 if no leader is known
@@ -46,12 +49,15 @@ public final class LeaderCalls {
             ServiceRequestHandler local,
             Mailbox<? extends CallEvents> mailbox,
             TimeSource time,
+            Deadlines deadlines,
             long firstId) {
         this.self = self;
         this.peers = peers;
         this.local = local;
         this.mailbox = mailbox;
         this.time = time;
+        this.expiry = deadlines.expiryTimer(this::expire);
+        this.retry = deadlines.timer(this::retry);
         this.lastId = firstId;
     }
 
@@ -62,6 +68,8 @@ public final class LeaderCalls {
 
     void add(LeaderCall<?> call) {
         pending.put(++lastId, call);
+        expiry.at(call.deadlineNanos());
+        retry.poll();
         send(lastId, call);
     }
 
@@ -94,6 +102,7 @@ public final class LeaderCalls {
         call.target = 0;
         call.retryNanos = time.nanoTime() + PAUSE_NANOS;
         call.delay = why;
+        retry.at(call.retryNanos);
     }
 
     /** Handles a member's response. */
@@ -139,14 +148,14 @@ public final class LeaderCalls {
         }
     }
 
-    /** Repeats the requests that are due. Called every few ticks. */
-    public void retry(long nowNanos) {
-        if (pending.isEmpty()) {
-            return;
-        }
+    /** Forgets the calls that have ended, and repeats the requests that are due. */
+    private void retry(long nowNanos) {
+        pending.values().removeIf(Call::isDone);
         pending.forEach((id, call) -> {
-            if (call.retryNanos - nowNanos <= 0
-                    && (call.target == 0 || call.target == self || isLost(call, nowNanos))) {
+            retry.poll();
+            if (call.retryNanos - nowNanos > 0) {
+                retry.at(call.retryNanos);
+            } else if (call.target == 0 || call.target == self || isLost(call, nowNanos)) {
                 send(id, call);
             }
         });
@@ -158,17 +167,14 @@ public final class LeaderCalls {
                 && link.isLost(call.retryNanos - RETRY_NANOS, call.request().length());
     }
 
-    /** Fails the calls that are past their deadline, and forgets those that have ended. Called every few ticks. */
-    public void checkTimeouts(long nowNanos) {
-        if (pending.isEmpty()) {
-            return;
-        }
-        pending.values().removeIf(call -> {
-            if (!call.isDone() && call.deadlineNanos() - nowNanos <= 0) {
+    private void expire(long nowNanos) {
+        for (LeaderCall<?> call : pending.values()) {
+            if (call.deadlineNanos() - nowNanos > 0) {
+                expiry.at(call.deadlineNanos());
+            } else if (!call.isDone()) {
                 call.expire();
             }
-            return call.isDone();
-        });
+        }
     }
 
     /** Fails all calls, because the node is stopping. */

@@ -5,6 +5,7 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.clock.LeaseClock;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.ReadTask;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.peer.Outbox;
@@ -41,7 +42,11 @@ public final class PendingReads {
     /** A member that requests a read index for its own reads. */
     private record ReadIndexRequester(int node, long id) {}
 
+    /** The interval for checking reads that have their read index, such as the queries of watches. */
+    private static final long READY_CHECK_NANOS = 100_000_000;
+
     private final Outbox outbox;
+    private final Deadlines.Timer timer;
     private final Applier apply;
     private final LeaseClock lease;
     private final LastReadIndex lastReadIndex;
@@ -70,8 +75,15 @@ public final class PendingReads {
      *     that this node used before a restart, so that a late response cannot match a new request.
      */
     public PendingReads(
-            Outbox outbox, Applier apply, LeaseClock lease, long retryNanos, long pauseNanos, long firstToken) {
+            Outbox outbox,
+            Applier apply,
+            LeaseClock lease,
+            Deadlines deadlines,
+            long retryNanos,
+            long pauseNanos,
+            long firstToken) {
         this.outbox = outbox;
+        this.timer = deadlines.expiryTimer(this::checkTimeouts);
         this.apply = apply;
         this.lease = lease;
         this.lastReadIndex = new LastReadIndex(lease::nanoTime);
@@ -81,6 +93,7 @@ public final class PendingReads {
     }
 
     public void add(Guarantee guarantee, ReadTask read) {
+        timer.poll();
         switch (guarantee) {
             case LINEARIZABLE -> waiting.add(read);
             case LEASE -> leased.add(read);
@@ -193,6 +206,7 @@ public final class PendingReads {
 
     /** Queues a member's request for a read index. */
     public void onReadIndex(int from, ControlMessage.ReadIndex request) {
+        timer.poll();
         requesters.add(new ReadIndexRequester(from, request.id()));
     }
 
@@ -280,16 +294,23 @@ public final class PendingReads {
         }
     }
 
-    /** Retries requests that were lost, and expires reads that are past their deadline. Called every few ticks. */
-    public void checkTimeouts(long nowNanos) {
-        if (waiting.isEmpty() && inFlight.isEmpty() && ready.isEmpty()) {
-            return;
-        }
+    /** Retries requests that were lost, and expires reads that are past their deadline. */
+    private void checkTimeouts(long nowNanos) {
         retryRequests(requestedNanos -> nowNanos - requestedNanos > retryNanos && isLost(requestedNanos, nowNanos));
         waiting.removeIf(read -> over(read, nowNanos, false));
         inFlight.values()
                 .forEach(readIndexRound -> readIndexRound.reads().removeIf(read -> over(read, nowNanos, false)));
         ready.removeIf(read -> over(read, nowNanos, true));
+        if (!waiting.isEmpty()
+                || !requesters.isEmpty()
+                || !inFlight.isEmpty()
+                || !leased.isEmpty()
+                || !leaderless.isEmpty()) {
+            timer.poll();
+        } else if (!ready.isEmpty()) {
+            timer.at(nowNanos + READY_CHECK_NANOS);
+            ready.forEach(read -> timer.at(read.deadlineNanos()));
+        }
     }
 
     private boolean isLost(long requestedNanos, long nowNanos) {
@@ -342,20 +363,9 @@ public final class PendingReads {
         ready.clear();
     }
 
-    /** {@return whether no read is pending, as of the last {@link #checkTimeouts}} */
-    public boolean isIdle() {
-        return waiting.isEmpty() && requesters.isEmpty() && inFlight.isEmpty() && ready.isEmpty();
-    }
-
     /** Makes a follower request a read index in the next turn, even if no read waits for one. */
     public void renew() {
         renews = true;
-    }
-
-    /**
-     * Tracks a task that waits for something other than a read index. The task fails at its deadline or on shutdown.
-     */
-    public void hold(ReadTask task) {
-        ready.add(task);
+        timer.poll();
     }
 }

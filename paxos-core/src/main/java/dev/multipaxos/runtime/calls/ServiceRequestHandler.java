@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.EncodedService;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
@@ -61,6 +62,7 @@ public final class ServiceRequestHandler {
 
     private final Parts parts;
     private final long timeoutNanos;
+    private final Deadlines.Timer expiry;
     private final Set<Request> open = new LinkedHashSet<>();
 
     /** By member: the end of the current connection, or of the last one while the member is unreachable. */
@@ -71,7 +73,8 @@ public final class ServiceRequestHandler {
      *
      * @param timeoutNanos how long the service may take to respond before the request is abandoned
      */
-    public ServiceRequestHandler(Parts parts, long timeoutNanos) {
+    public ServiceRequestHandler(Parts parts, Deadlines deadlines, long timeoutNanos) {
+        this.expiry = deadlines.expiryTimer(this::abandonOverdue);
         this.parts = parts;
         this.timeoutNanos = timeoutNanos;
     }
@@ -82,6 +85,7 @@ public final class ServiceRequestHandler {
         if (parts.requestBudget().enter(1, bytes)) {
             Request request = new Request(from, message.id(), bytes, nowNanos + timeoutNanos);
             open.add(request);
+            expiry.at(request.deadlineNanos);
             serve(message.payload(), request, request.responded::get);
         } else {
             send(from, new ServiceResponse(message.id(), Status.OVERLOADED, Bytes.EMPTY));
@@ -142,15 +146,13 @@ public final class ServiceRequestHandler {
         }
     }
 
-    /** Abandons the requests that the service has not responded to in time. Called every few ticks. */
-    public void checkTimeouts(long nowNanos) {
-        if (open.isEmpty()) {
-            return;
-        }
+    private void abandonOverdue(long nowNanos) {
         open.removeIf(request -> {
             boolean isOverdue = request.deadlineNanos - nowNanos <= 0;
             if (isOverdue) {
                 abandon(request);
+            } else {
+                expiry.at(request.deadlineNanos);
             }
             return isOverdue;
         });

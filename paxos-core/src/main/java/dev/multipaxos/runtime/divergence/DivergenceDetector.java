@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.divergence;
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.runtime.execution.ExecutedHistory;
 import dev.multipaxos.runtime.execution.IntervalDigest;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.wire.peer.ControlMessage.ReplicaDigest;
 import java.util.ArrayList;
@@ -118,6 +119,7 @@ public final class DivergenceDetector {
     private final BuildFingerprint program;
     private final long timeoutNanos;
     private final Context context;
+    private final Deadlines.Timer timer;
     private final HistoryCheck historyCheck;
     private final TreeMap<Long, Round> rounds = new TreeMap<>(); // keyed by the last slot of the interval
     // the kinds of digest on which this node has agreed with a majority since its last start or restore
@@ -133,7 +135,13 @@ public final class DivergenceDetector {
      * @param timeoutNanos how long to wait for members that report no digest; 0 if this node compares nothing
      */
     public DivergenceDetector(
-            int self, BuildFingerprint program, long timeoutNanos, ExecutedHistory history, Context context) {
+            int self,
+            BuildFingerprint program,
+            long timeoutNanos,
+            ExecutedHistory history,
+            Context context,
+            Deadlines deadlines) {
+        this.timer = deadlines.whileActive(this::checkTimeouts);
         this.self = self;
         this.program = program;
         this.timeoutNanos = timeoutNanos;
@@ -180,12 +188,16 @@ public final class DivergenceDetector {
     }
 
     /** Evaluates each interval whose missing digests have not arrived within the timeout. */
-    public void checkTimeouts(long nowNanos) {
+    private void checkTimeouts(long nowNanos) {
         historyCheck.poll();
         for (Round round : rounds.values()) {
-            if (!round.judged && round.own != null && nowNanos - round.ownNanos >= timeoutNanos) {
+            if (round.judged || round.own == null) {
+                continue;
+            } else if (nowNanos - round.ownNanos >= timeoutNanos) {
                 round.judged = true;
                 judge(round, nowNanos);
+            } else {
+                timer.at(round.ownNanos + timeoutNanos);
             }
         }
     }

@@ -68,7 +68,7 @@ final class HistoryCheck {
         judge();
     }
 
-    /** Sends the request and the responses that are due at the last executed slot. Called periodically. */
+    /** Sends the request and the responses that are due at the last executed slot. */
     void poll() {
         if (!wantsComparison && requests.isEmpty()) {
             return;

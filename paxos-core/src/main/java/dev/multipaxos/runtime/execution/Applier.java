@@ -318,7 +318,7 @@ public final class Applier implements Job {
 
     /**
      * Ensures that the next handoff to the apply thread includes the tasks from {@link #runBeforeNext}. Also makes a
-     * slot that has been running since the last call send its finished results. Called periodically.
+     * slot that has been running since the last call send its finished results. Called while the group is active.
      */
     public void flushLazyTasks() {
         tasks.markUrgent();

@@ -1,10 +1,12 @@
 package dev.multipaxos.runtime.feed;
 
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.runtime.calls.Call;
 import dev.multipaxos.runtime.calls.CallEvents;
-import dev.multipaxos.runtime.calls.PendingReads;
-import dev.multipaxos.runtime.leadership.HeldCall;
+import dev.multipaxos.runtime.calls.OpenCalls;
+import dev.multipaxos.runtime.execution.ReadTask;
 import dev.multipaxos.runtime.leadership.MetadataProposer;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.StopReason;
@@ -14,6 +16,7 @@ import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.FeedRequest;
 import dev.multipaxos.wire.client.FeedResponse;
+import dev.multipaxos.wire.client.ReadTerms;
 import dev.multipaxos.wire.peer.ControlMessage;
 import dev.multipaxos.wire.peer.LogRequest;
 import java.util.ArrayDeque;
@@ -24,6 +27,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the requests of the change feed, through which consumers read the executed commands page by page
@@ -34,7 +38,7 @@ public final class FeedService {
     public record Parts(
             FeedLog log,
             MetadataProposer proposer,
-            PendingReads reads,
+            OpenCalls open,
             Mailbox<? extends CallEvents> mailbox,
             LogPeers peers,
             LogBackfill backfill,
@@ -135,24 +139,24 @@ public final class FeedService {
         AWAITS_PEER
     }
 
-    private final class FeedCall extends HeldCall<FeedResponse> {
+    private final class FeedCall extends Call<FeedResponse> implements ReadTask {
         private final FeedRequest request;
         private final ArrayDeque<Integer> untried = new ArrayDeque<>();
         // The members that were asked, and have not confirmed that they lack the page.
         private final List<Integer> undecided = new ArrayList<>();
         private Stage stage = Stage.BUSY;
         private boolean mayObtain; // Whether this member was copying the retained log when it last read it.
-        private long dueNanos;
+        private Deadlines.@Nullable Timer timer; // ends the current stage
         private long id;
 
         FeedCall(FeedRequest request, long deadlineNanos) {
-            super(parts.requestBudget(), deadlineNanos);
+            super(parts.requestBudget(), 0, deadlineNanos);
             this.request = request;
         }
 
         @Override
         public void deliverTo(CallEvents loop) {
-            parts.reads().hold(this);
+            parts.open().add(this);
             MetadataUpdate update = request.update();
             long slot = update == null ? request.slot() : update.slot();
             long end = log.apply().finishedUpTo() + 1;
@@ -181,15 +185,29 @@ public final class FeedService {
             } else if (slot < end) {
                 read();
             } else {
-                long nowNanos = parts.clock().nowNanos();
-                stage = Stage.AWAITS_SLOT;
-                dueNanos = nowNanos
-                        + Math.min(
-                                request.waitMillis() * 1_000_000L,
-                                Math.min(WAIT_NANOS_MAX, (deadlineNanos() - nowNanos) / 2));
+                long leftNanos = deadlineNanos() - parts.clock().nowNanos();
+                enter(
+                        Stage.AWAITS_SLOT,
+                        Math.min(request.waitMillis() * 1_000_000L, Math.min(WAIT_NANOS_MAX, leftNanos / 2)));
                 log.apply().read(slot, this, () -> true);
-                onWaiting(nowNanos);
             }
+        }
+
+        /** Begins a stage, which ends after the given time unless it is {@link Stage#BUSY}. */
+        private void enter(Stage next, long nanos) {
+            stage = next;
+            if (timer == null) {
+                timer = parts.clock().deadlines().timer(nowNanos -> onStageOver());
+            }
+            timer.cancel();
+            if (next != Stage.BUSY) {
+                timer.at(parts.clock().nowNanos() + nanos);
+            }
+        }
+
+        @Override
+        public ReadTerms terms() {
+            return new ReadTerms(ReadTerms.Guarantee.LOCAL);
         }
 
         /** Runs on the apply thread when the awaited slot has been executed. */
@@ -202,12 +220,12 @@ public final class FeedService {
         }
 
         private void read() {
-            stage = Stage.BUSY;
+            enter(Stage.BUSY, 0);
             mayObtain = backfill().isCopying();
             log.read(request.slot(), request.index(), page -> {
                 switch (page.outcome()) {
                     case TRUNCATED -> peers.onLoop(this::requestFromPeers);
-                    case UNAVAILABLE -> peers.onLoop(() -> stage = Stage.RETRIES);
+                    case UNAVAILABLE -> peers.onLoop(() -> enter(Stage.RETRIES, Deadlines.POLL_NANOS));
                     default -> succeed(page);
                 }
             });
@@ -226,13 +244,12 @@ public final class FeedService {
                 id = peers.nextId();
                 if (peers.request(peer, id, request.encode())) {
                     fetching.put(id, this);
-                    stage = Stage.AWAITS_PEER;
-                    dueNanos = parts.clock().nowNanos() + PEER_TIMEOUT_NANOS;
+                    enter(Stage.AWAITS_PEER, PEER_TIMEOUT_NANOS);
                     return;
                 }
             }
             if (mayObtain) {
-                stage = Stage.RETRIES;
+                enter(Stage.RETRIES, Deadlines.POLL_NANOS);
                 return;
             }
             succeed(
@@ -247,6 +264,7 @@ public final class FeedService {
         }
 
         void onPeerPage(FeedResponse page) {
+            enter(Stage.BUSY, 0);
             if (page.outcome() == FeedResponse.Outcome.OK) {
                 succeed(page);
                 return;
@@ -256,17 +274,22 @@ public final class FeedService {
             requestNext();
         }
 
-        @Override
-        public void onWaiting(long nowNanos) {
-            boolean isDue = nowNanos - dueNanos >= 0;
-            if (stage == Stage.RETRIES) {
+        private void onStageOver() {
+            if (isDone()) {
+                return;
+            } else if (stage == Stage.RETRIES) {
                 read();
-            } else if (stage == Stage.AWAITS_SLOT && isDue) {
+            } else if (stage == Stage.AWAITS_SLOT) {
                 succeed(FeedResponse.page(List.of(), request.slot(), request.index()));
-            } else if (stage == Stage.AWAITS_PEER && isDue) {
+            } else {
                 fetching.remove(id);
                 requestNext();
             }
+        }
+
+        @Override
+        public void expire(String why) {
+            expire();
         }
 
         @Override

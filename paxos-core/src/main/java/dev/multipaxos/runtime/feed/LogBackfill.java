@@ -8,6 +8,7 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.journal.JournalQueue;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TurnClock;
@@ -36,6 +37,7 @@ public final class LogBackfill {
     private final Parts parts;
     private final Replica replica;
     private final int alpha;
+    private final Deadlines.Timer timer;
     private final PageSize pageSize;
     private SlotRanges gaps; // The chosen slots whose values the journal may lack.
     private @Nullable LogSearch search;
@@ -53,6 +55,7 @@ public final class LogBackfill {
         this.parts = parts;
         this.replica = parts.driver().replica();
         this.alpha = alpha;
+        this.timer = parts.clock().deadlines().whileActive(nowNanos -> advanceSearch());
         this.pageSize = new PageSize(parts.log().pageBytes());
         SlotRanges chosen = replica.chosenUpTo() == 0 ? SlotRanges.EMPTY : SlotRanges.of(1, replica.chosenUpTo());
         this.gaps = chosen.without(parts.log().journal().chosenSlots(0).without(lost));
@@ -79,19 +82,14 @@ public final class LogBackfill {
         return copiedSlot != 0;
     }
 
-    /** {@return whether {@link #advanceSearch} has nothing to do before the next event} */
-    public boolean isIdle() {
-        return !isCopying() && (search == null || search.isPaused());
-    }
-
     /** {@return why the member is not ready; empty if it is not copying} Any thread may call this. */
     public String progress() {
         long slot = copiedSlot;
         return slot == 0 ? "" : "it is copying the log that the change feed retains, and has reached slot " + slot;
     }
 
-    /** Starts, repeats or ends the search for the next page. Called periodically, and after each page. */
-    public void advanceSearch() {
+    /** Starts, repeats or ends the search for the next page. */
+    private void advanceSearch() {
         long first = firstNeeded();
         if (search != null && (first == 0 || isSpaceLow() || (search.isPaused() && search.fromSlot() != first))) {
             search.end();
@@ -111,6 +109,11 @@ public final class LogBackfill {
             search.checkTimeouts();
         }
         publish(first);
+        if (isCopying() || (search != null && !search.isPaused())) {
+            timer.poll();
+        } else if (search != null) {
+            timer.at(search.nextRoundNanos());
+        }
     }
 
     /**

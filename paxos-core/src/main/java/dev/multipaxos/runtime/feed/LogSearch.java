@@ -96,6 +96,11 @@ final class LogSearch {
         return peers.members().stream().filter(one -> !evidence.hasPageOf(one)).toList();
     }
 
+    /** {@return when a paused search continues} */
+    long nextRoundNanos() {
+        return requestedNanos + (isHopeless() ? HOPELESS_PAUSE_NANOS : PAUSE_NANOS);
+    }
+
     void checkTimeouts() {
         long nowNanos = clock.nowNanos();
         if (replica.knownUpTo() - log.apply().finishedUpTo() > alpha && !isHopeless()) {
@@ -104,7 +109,7 @@ final class LogSearch {
         if (!isPaused() && nowNanos - requestedNanos >= timeoutNanos) {
             timeoutNanos = Math.min(2 * timeoutNanos, TIMEOUT_NANOS_MAX);
             requestNext();
-        } else if (isPaused() && nowNanos - requestedNanos >= (isHopeless() ? HOPELESS_PAUSE_NANOS : PAUSE_NANOS)) {
+        } else if (isPaused() && nowNanos - nextRoundNanos() >= 0) {
             Set<Integer> members = peers.members();
             untried.add(replica.self());
             if (members.remove(pageSize.source())) {

@@ -54,8 +54,10 @@ final class CallAssembly {
                         apply.applier::run,
                         execution::serve,
                         context::payloadBytesMax),
+                context.deadlines(),
                 settings.timing().callDeadline().toNanos());
-        leaderCalls = new LeaderCalls(context.node(), servicePeers, serviceRequests, mailbox, context.time(), firstId);
+        leaderCalls = new LeaderCalls(
+                context.node(), servicePeers, serviceRequests, mailbox, context.time(), context.deadlines(), firstId);
 
         IntSupplier valueBytesMax = () -> context.valueBytesMax(snapshots);
         CommandAdmission<?> admission = new CommandAdmission<>(
@@ -106,6 +108,7 @@ final class CallAssembly {
                         valueBytesMax,
                         leaderCalls::leader,
                         peerProgress::isBehind));
+        context.deadlines().whileActive(nowNanos -> clients.publishMembers());
     }
 
     private static Batcher batcher(GroupContext context, Applier apply, CommandCosts costs) {

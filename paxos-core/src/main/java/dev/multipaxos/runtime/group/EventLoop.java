@@ -9,6 +9,7 @@ import dev.multipaxos.runtime.clock.LeaseClock;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.loop.ApplyStallDetector;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
@@ -26,7 +27,6 @@ import dev.multipaxos.wire.stored.LeaseLimit;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +45,8 @@ public final class EventLoop {
     private final Mailbox<EventDispatcher> mailbox;
     private final TimeSource time;
     private final TurnClock clock;
+    private final Deadlines deadlines;
+    private final CommandTimer commandTimer;
     private final LeaseClock lease;
     private final Leadership leadership;
     private final AdmissionControl admissionControl;
@@ -57,7 +59,8 @@ public final class EventLoop {
     private Participation participation = Participation.FULL;
     private @Nullable CallsAwaitingJoin awaitingJoin; // null once the member may serve calls
     private long reportedExecuted;
-    private LongConsumer whileBlocked = nowNanos -> {};
+    private boolean hasInput;
+    private long ticksSinceHeartbeat = Integer.MAX_VALUE;
 
     EventLoop(GroupContext context, LoopParts parts) {
         this.parts = parts;
@@ -66,6 +69,8 @@ public final class EventLoop {
         this.mailbox = parts.mailbox();
         this.time = context.time();
         this.clock = parts.clock();
+        this.deadlines = clock.deadlines();
+        this.commandTimer = new CommandTimer(parts);
         this.lease = parts.lease();
         this.leadership = parts.leadership();
         this.admissionControl = parts.admissionControl();
@@ -81,14 +86,9 @@ public final class EventLoop {
         frames.restrictBy(checks);
     }
 
-    /** Sets a periodic task that the journal thread runs in the loop's place while the loop is blocked on the disk. */
-    public void runWhileBlocked(LongConsumer task) {
-        whileBlocked = task;
-    }
-
     /** Makes the application's commands and reads wait until a joining node may serve them. */
     public void holdCallsFor(AutomaticJoin join) {
-        awaitingJoin = new CallsAwaitingJoin(join);
+        awaitingJoin = new CallsAwaitingJoin(join, deadlines);
     }
 
     /** {@return the time at which the current turn began} */
@@ -109,6 +109,30 @@ public final class EventLoop {
     /** {@return when the last frame from another member arrived} */
     public long lastFrameNanos() {
         return frames.lastFrameNanos();
+    }
+
+    /** {@return when the last heartbeat of the current leader arrived} */
+    public long lastHeartbeatNanos() {
+        return frames.lastHeartbeatNanos();
+    }
+
+    /** {@return the number of ticks since the last one that made this member send heartbeats} */
+    public long ticksSinceHeartbeat() {
+        return ticksSinceHeartbeat;
+    }
+
+    /** {@return whether no command is pending, and no component is waiting for a condition} */
+    public boolean isIdle() {
+        return !deadlines.isPolling()
+                && parts.proposals().isIdle()
+                && parts.batcher().isEmpty();
+    }
+
+    /** {@return whether the member had input since the last call, apart from the messages of idle members} */
+    public boolean takeInput() {
+        boolean had = hasInput;
+        hasInput = false;
+        return had;
     }
 
     /**
@@ -136,11 +160,14 @@ public final class EventLoop {
             if (awaitingJoin == null || !awaitingJoin.hold(loopEvent)) {
                 loopEvent.deliverTo(eventDispatcher);
             }
-            hasOthers |= !(loopEvent instanceof PeerGate.PeerFrame) || frames.wasControlMessage();
+            boolean isFrame = loopEvent instanceof PeerGate.PeerFrame;
+            hasOthers |= !isFrame || frames.wasControlMessage();
+            hasInput |= !isFrame || !frames.wasRoutine();
         }
         driver.durable(parts.storage().writer().durable());
         if (executed != reportedExecuted) {
             reportedExecuted = executed;
+            hasInput = true;
             driver.handle(new Input.Executed(executed));
         }
         return hasOthers;
@@ -155,7 +182,7 @@ public final class EventLoop {
 
     /** Ends a turn: submits the pending calls, and passes the output to the other threads. */
     public void submitAndFlush() {
-        leadership.poll();
+        hasInput |= leadership.poll();
         leadership.leadershipTransfers().poll();
         submit();
         // A promise to a candidate ends this node's lease. Publish the lease state before such a promise is sent.
@@ -164,12 +191,18 @@ public final class EventLoop {
             parts.apply().flush(); // Callers wait for these results, but not for the messages that follow.
         }
         OutOfLine.run(driver::endTurn);
-        leadership.poll();
+        hasInput |= leadership.poll();
         while (submit()) { // records that became durable have freed capacity
             OutOfLine.run(driver::endTurn);
         }
         lease.heldUntil(replica.leaseUntil());
+        setCommandTimer();
         push();
+    }
+
+    /** Sets the deadline of the commands. Called at the end of a turn in which {@link #submit} has run. */
+    public void setCommandTimer() {
+        commandTimer.set(clock.nowNanos());
     }
 
     private void updateTime() {
@@ -232,9 +265,7 @@ public final class EventLoop {
      */
     public void pass(long ticks, int stretch, long nowNanos) {
         parts.flow().updateTimeouts(driver, stretch);
-        for (long left = ticks; left > 0 && mayRunProtocol(); left--) {
-            driver.handle(TICK);
-        }
+        tick(ticks);
         parts.bootstrapBarrier().sendRequests(nowNanos);
         long finished = parts.apply().finishedUpTo();
         boolean isWaiting = finished < replica.chosenUpTo() && !replica.isRebuilding();
@@ -243,28 +274,33 @@ public final class EventLoop {
         leadership.publish();
     }
 
-    /** Checks deadlines and retries requests whose responses were lost. Called periodically. */
-    public void checkTimeouts(long nowNanos) {
-        expireCalls(nowNanos);
-        parts.apply().flushLazyTasks();
-        parts.snapshots().startIfDue();
-        parts.flow().maintain(replica);
-        parts.featureLevelUpgrade().scheduleCheck();
-        if (!admissionControl.holdsForwards()) {
-            leadership.retry();
+    /** Gives the protocol ticks, without the other work of {@link #pass}. */
+    public void tick(long ticks) {
+        for (long left = ticks; left > 0 && mayRunProtocol(); left--) {
+            int heartbeats = parts.flow().heartbeats();
+            driver.handle(TICK);
+            ticksSinceHeartbeat = parts.flow().heartbeats() == heartbeats ? ticksSinceHeartbeat + 1 : 0;
         }
-        parts.divergenceDetector().checkTimeouts(nowNanos);
-        parts.leaderCalls().retry(nowNanos);
-        parts.leaderFitness().check(nowNanos);
-        parts.changes().checkTimeouts(nowNanos);
-        parts.witnessSnapshots().requestIfDue(nowNanos);
-        frames.shortcut().requestIfDue(nowNanos);
-        parts.backfill().advanceSearch();
     }
 
-    /** Sends the probes that are due. Called periodically if this member owns the process's connections. */
-    public void probeLinks() {
-        outbox.links().probe(outbox, replica.register());
+    /** {@return whether a deadline has passed at the time of this turn} */
+    public boolean isDue() {
+        return deadlines.nanosUntilDue(clock.nowNanos()) <= 0;
+    }
+
+    /** Runs the tasks whose deadline has passed. {@link #submitAndFlush} must follow. */
+    public void runDue() {
+        deadlines.runDue(clock.nowNanos());
+    }
+
+    /**
+     * Sends the probes that are due. Called on ticks if this member owns the process's connections.
+     *
+     * @param followerSpacing the factor by which periodic probes between two followers are rarer
+     */
+    public void probeLinks(int followerSpacing) {
+        int leader = replica.isLeader() ? 0 : replica.leader();
+        outbox.links().probe(outbox, replica.register(), peer -> leader == 0 || peer == leader ? 1 : followerSpacing);
     }
 
     /**
@@ -282,8 +318,7 @@ public final class EventLoop {
      */
     void expireCalls() {
         long nowNanos = time.nanoTime();
-        whileBlocked.accept(nowNanos);
-        expireCalls(nowNanos);
+        deadlines.runExpiries(nowNanos);
         for (LoopEvent<? super EventDispatcher> loopEvent : mailbox.waiting()) {
             if (loopEvent instanceof Call<?> call
                     && !(call instanceof SnapshotCall) // a snapshot call has no deadline
@@ -295,19 +330,6 @@ public final class EventLoop {
                 loopEvent -> loopEvent instanceof Call<?> call && call.isDone()); // their budget has been released
     }
 
-    private void expireCalls(long nowNanos) {
-        if (awaitingJoin != null) {
-            awaitingJoin.expire(nowNanos);
-        }
-        if (parts.proposals().checkTimeouts(nowNanos)) {
-            parts.batcher().forgetEnded();
-        }
-        parts.reads().checkTimeouts(nowNanos);
-        parts.leaderCalls().checkTimeouts(nowNanos);
-        parts.serviceRequests().checkTimeouts(nowNanos);
-        leadership.leadershipTransfers().checkTimeouts(nowNanos);
-    }
-
     // ---- shutdown
 
     /** Fails all pending calls. Called on the loop's thread when the loop ends. */
@@ -317,6 +339,7 @@ public final class EventLoop {
         }
         parts.proposals().failAll(stopReason);
         parts.reads().failAll(stopReason);
+        parts.open().failAll(stopReason);
         parts.leaderCalls().failAll(stopReason);
         parts.serviceRequests().abandonAll();
         leadership.leadershipTransfers().failAll(stopReason);

@@ -27,6 +27,7 @@ import dev.multipaxos.runtime.leadership.LeaderFitness;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.leadership.LockService;
 import dev.multipaxos.runtime.leadership.SlowdownDetector;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.NodeLog;
@@ -115,6 +116,9 @@ public final class GroupAssembly {
                 status);
         calls.clients.setHandlers(members.changes, admin);
 
+        if (apply.applier.isWitness()) {
+            WitnessSnapshotRequester.start(peers.network, snapshots, protocol.driver.replica(), context.deadlines());
+        }
         snapshotJob = snapshot.job;
         fitnessReports = protocol.fitnessReports;
         locks = metadata.locks;
@@ -149,11 +153,11 @@ public final class GroupAssembly {
                 leader.fitness,
                 leader.slowdowns,
                 leader.failover,
-                new WitnessSnapshotRequester(peers.network, snapshots, leader.leadership, clock.nowNanos()),
                 members.levelMonitor,
                 members.monitor,
                 members.changes,
-                metadata.feed);
+                metadata.feed,
+                metadata.open);
         loop = new EventLoop(context, parts);
         awaitLeases(protocol.lease.awaited());
     }
@@ -294,6 +298,10 @@ public final class GroupAssembly {
 
     public TurnClock clock() {
         return parts.clock();
+    }
+
+    public Deadlines deadlines() {
+        return context.deadlines();
     }
 
     public Leadership leadership() {

@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.group;
 import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.Execution;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.loop.TurnClock;
@@ -37,6 +38,10 @@ record GroupContext(
 
     int node() {
         return settings.node();
+    }
+
+    Deadlines deadlines() {
+        return clock.deadlines();
     }
 
     /** {@return the feature levels that the executed log records} */

@@ -81,7 +81,7 @@ final class LeadershipAssembly {
                         reports,
                         calls.batcher,
                         environment.requestBudget()::rejected,
-                        clock.nowNanos());
+                        clock.deadlines());
         failover = new FastFailover(driver, network, admissionControl.disks(), reports);
     }
 }

@@ -7,6 +7,7 @@ import dev.multipaxos.runtime.calls.ClientService;
 import dev.multipaxos.runtime.calls.CommandCheck;
 import dev.multipaxos.runtime.calls.Forwarder;
 import dev.multipaxos.runtime.calls.LeaderCalls;
+import dev.multipaxos.runtime.calls.OpenCalls;
 import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.calls.ServiceRequestHandler;
@@ -68,11 +69,11 @@ record LoopParts(
         LeaderFitness leaderFitness,
         @Nullable SlowdownDetector slowdowns,
         FastFailover failover,
-        WitnessSnapshotRequester witnessSnapshots,
         FeatureLevelMonitor levelMonitor,
         MembershipMonitor membershipMonitor,
         MemberChanges changes,
-        FeedService feed) {
+        FeedService feed,
+        OpenCalls open) {
 
     Replica replica() {
         return driver.replica();

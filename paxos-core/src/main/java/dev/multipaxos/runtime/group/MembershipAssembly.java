@@ -45,8 +45,7 @@ final class MembershipAssembly {
                 context.settings(),
                 start.hasJoined(),
                 context.identity(),
-                new MemberChanges.Parts(
-                        driver, storage, network, context.wiring()::announcedStorage, calls.clients, levels),
+                new MemberChanges.Parts(driver, storage, network, context.wiring()::announcedStorage, levels),
                 leader.leadership,
                 leader.admissionControl.disks(),
                 context.clock());

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.group;
 
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.ClientService;
+import dev.multipaxos.runtime.calls.OpenCalls;
 import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.Applier;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class MetadataAssembly {
     final LockService locks;
     final FeedService feed;
+    final OpenCalls open;
     final @Nullable AutomaticMembership automaticMembership; // null in a hosted group
 
     MetadataAssembly(
@@ -48,9 +50,10 @@ final class MetadataAssembly {
         TurnClock clock = context.clock();
         Replica replica = protocol.driver.replica();
         PendingReads reads = protocol.reads;
+        open = new OpenCalls(context.deadlines(), mailbox);
         long seed = identity.storageId() ^ identity.bootCount() << 32 ^ environment.sessionSeed();
         MetadataProposer proposer = new MetadataProposer(
-                execution.metadata(), leader.leadership, peers.network, reads, requestBudget, clock, seed);
+                execution.metadata(), leader.leadership, peers.network, open, requestBudget, clock, seed);
 
         locks = new LockService(
                 new LockService.Parts(
@@ -58,7 +61,8 @@ final class MetadataAssembly {
                         execution.levels(),
                         leader.leadership,
                         proposer,
-                        reads,
+                        open,
+                        context.deadlines(),
                         mailbox,
                         new RequestBudget(context.settings().limits().pendingCalls(), 0),
                         context.time()),
@@ -79,7 +83,7 @@ final class MetadataAssembly {
                 recovered.lost(),
                 identity.bootstrapConfig().alpha());
         feed = new FeedService(
-                new FeedService.Parts(log, proposer, reads, mailbox, logPeers, backfill, requestBudget, clock),
+                new FeedService.Parts(log, proposer, open, mailbox, logPeers, backfill, requestBudget, clock),
                 identity.cluster());
         clients.setFeed(feed::serve);
 

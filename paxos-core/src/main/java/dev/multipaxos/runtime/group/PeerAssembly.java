@@ -92,7 +92,8 @@ final class PeerAssembly {
                 execution.levels(),
                 execution.usesEvents(),
                 network.handshake(),
-                network::connected);
+                network::connected,
+                context.deadlines());
         if (execution.hasService()) {
             upgrade.wantServices();
         }

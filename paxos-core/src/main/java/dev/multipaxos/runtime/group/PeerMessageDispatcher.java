@@ -52,7 +52,9 @@ final class PeerMessageDispatcher implements PeerFrames {
     private int sender; // the sender of the frame that is being read
     private boolean wasControlMessage;
     private boolean wasProbe;
+    private boolean wasHeartbeat;
     private long lastFrameNanos;
+    private long lastHeartbeatNanos;
     private long requests;
     private Participation participation = Participation.FULL;
 
@@ -63,15 +65,20 @@ final class PeerMessageDispatcher implements PeerFrames {
         this.replica = parts.replica();
         this.identity = context.identity();
         this.sources = new StateSources(self, replica, parts.network());
-        this.shortcut = new SnapshotShortcut(parts.apply(), parts.snapshots(), (to, request) -> {
-            if (parts.network().supports(to, FeatureLevels.MEMBERS)) {
-                parts.network().send(to, request);
-            }
-        });
+        this.shortcut = new SnapshotShortcut(
+                parts.apply(),
+                parts.snapshots(),
+                (to, request) -> {
+                    if (parts.network().supports(to, FeatureLevels.MEMBERS)) {
+                        parts.network().send(to, request);
+                    }
+                },
+                context.deadlines());
         this.leadership = parts.leadership();
         this.admissionControl = parts.admissionControl();
         this.clock = parts.clock();
         this.lastFrameNanos = clock.nowNanos();
+        this.lastHeartbeatNanos = lastFrameNanos - 2 * context.heartbeatNanos();
         this.pauseNanos = context.heartbeatNanos();
     }
 
@@ -89,11 +96,22 @@ final class PeerMessageDispatcher implements PeerFrames {
         return lastFrameNanos;
     }
 
+    /** {@return when the last heartbeat of the current leader arrived} */
+    long lastHeartbeatNanos() {
+        return lastHeartbeatNanos;
+    }
+
+    /** {@return whether the last frame was of a kind that idle members exchange} */
+    boolean wasRoutine() {
+        return wasProbe || wasHeartbeat;
+    }
+
     /** Decodes and dispatches one frame. */
     void read(PeerGate.PeerFrame frame) {
         sender = frame.node();
         wasControlMessage = false;
         wasProbe = false;
+        wasHeartbeat = false;
         try {
             PeerCodec.decode(frame.frame(), this);
         } catch (WireException e) {
@@ -146,6 +164,7 @@ final class PeerMessageDispatcher implements PeerFrames {
     }
 
     private void dispatch(Envelope envelope, Message message) {
+        wasHeartbeat = message instanceof Message.Heartbeat || message instanceof Message.HeartbeatAck;
         if (!isAdmitted(envelope)) {
             return;
         } else if (!parts.bootstrapBarrier().isDone() || exceedsCapacity(message) || !takesPart()) {
@@ -160,6 +179,9 @@ final class PeerMessageDispatcher implements PeerFrames {
             parts.flow().receive(envelope.from(), envelope.storageId(), message, parts.driver());
             if (message instanceof Message.CatchUpReply reply) {
                 parts.backfill().onCatchUpReply(envelope.from(), reply);
+            } else if (message instanceof Message.Heartbeat heartbeat
+                    && heartbeat.ballot().equals(replica.leaderBallot())) {
+                lastHeartbeatNanos = clock.nowNanos();
             }
         }
     }
@@ -316,9 +338,5 @@ final class PeerMessageDispatcher implements PeerFrames {
                 && (!parts.snapshots().distrustsRestore() || parts.network().isWitness(from))) {
             parts.transfers().onWanted(from, wanted.fromSlot());
         }
-    }
-
-    SnapshotShortcut shortcut() {
-        return shortcut;
     }
 }

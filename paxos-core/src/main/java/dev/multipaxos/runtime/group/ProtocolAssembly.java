@@ -57,6 +57,7 @@ final class ProtocolAssembly {
                 peers.network.outbox(),
                 applier,
                 lease,
+                context.deadlines(),
                 context.retryNanos(),
                 context.heartbeatNanos(),
                 identity.firstNumber());
@@ -71,6 +72,7 @@ final class ProtocolAssembly {
                 wiring.journal(storage, this::reportDurable),
                 wiring.network(peers.flow),
                 wiring.application(new Application(context.node(), context.time(), applier, reads, reader)));
+        context.deadlines().whileActive(nowNanos -> peers.flow.maintain(replica));
         peers.featureLevelUpgrade.observe(
                 context.execution().identity()::instanceId,
                 () -> replica.isLeader() && applier.executedUpTo() >= replica.slotIn() - 1);
@@ -137,7 +139,8 @@ final class ProtocolAssembly {
                 compares ? context.environment().program() : new BuildFingerprint(0, false),
                 compares ? millis * 1_000_000 / 2 : 0,
                 context.execution().history(),
-                member);
+                member,
+                context.deadlines());
     }
 
     /** Handles the replica's effects other than disk writes and network messages. */

@@ -51,7 +51,8 @@ final class SnapshotAssembly {
                 job,
                 storage.writer(),
                 trim,
-                event -> event.accept(environment.listener()));
+                event -> event.accept(environment.listener()),
+                context.deadlines());
         snapshots.watchKeys(settings.storage()::encryption);
     }
 }

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.group;
 
-import dev.multipaxos.runtime.leadership.Leadership;
+import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.wire.FeatureLevels;
@@ -17,21 +18,29 @@ final class WitnessSnapshotRequester {
 
     private final PeerNetwork network;
     private final Snapshots snapshots;
-    private final Leadership leadership;
+    private final Replica replica;
+    private final Deadlines.Timer timer;
     private long lastRequestNanos;
 
-    WitnessSnapshotRequester(PeerNetwork network, Snapshots snapshots, Leadership leadership, long nowNanos) {
+    private WitnessSnapshotRequester(PeerNetwork network, Snapshots snapshots, Replica replica, Deadlines deadlines) {
         this.network = network;
         this.snapshots = snapshots;
-        this.leadership = leadership;
-        this.lastRequestNanos = nowNanos - REQUEST_INTERVAL_NANOS; // the first request is due immediately
+        this.replica = replica;
+        this.timer = deadlines.whileActive(this::requestIfDue);
+        this.lastRequestNanos = deadlines.nowNanos() - REQUEST_INTERVAL_NANOS; // the first request is due immediately
     }
 
-    /** Sends a request if one is due. */
-    void requestIfDue(long nowNanos) {
+    static void start(PeerNetwork network, Snapshots snapshots, Replica replica, Deadlines deadlines) {
+        WitnessSnapshotRequester unused = new WitnessSnapshotRequester(network, snapshots, replica, deadlines);
+    }
+
+    private void requestIfDue(long nowNanos) {
         long fromSlot = snapshots.missing();
         long interval = snapshots.isAwaitedByHost() ? URGENT_INTERVAL_NANOS : REQUEST_INTERVAL_NANOS;
-        int leader = leadership.leader();
+        int leader = replica.leader();
+        if (fromSlot > 0 && fromSlot <= replica.chosenUpTo() && leader != 0) { // No member has a later snapshot.
+            timer.poll();
+        }
         if (fromSlot > 0
                 && leader != 0
                 && nowNanos - lastRequestNanos >= interval

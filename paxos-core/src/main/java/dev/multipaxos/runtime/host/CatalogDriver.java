@@ -13,6 +13,7 @@ import dev.multipaxos.runtime.host.workers.NodeWork;
 import dev.multipaxos.runtime.host.workers.PooledGroup;
 import dev.multipaxos.runtime.host.workers.WorkerPool;
 import dev.multipaxos.runtime.journal.JournalJob;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.membership.AutomaticJoin;
 import dev.multipaxos.runtime.membership.AutomaticMembership;
@@ -96,10 +97,23 @@ final class CatalogDriver implements PooledGroup {
         return wakeRequested;
     }
 
+    /** {@return whether this class has nothing to do on a tick} */
+    boolean isIdle() {
+        return isCurrent && reports.isEmpty() && !wakeRequested;
+    }
+
+    /** {@return when the node needs a turn even without events} */
+    long nextTickNanos() {
+        return host.catalogRuntime().loop().nextTickNanos();
+    }
+
     /** Runs one turn of the node's event loop. Called on each tick, and when the node has requested a turn. */
     void turn(boolean isTick) {
         wakeRequested = false;
         NodeLog.setLogContext(this);
+        if (isTick && loop.tickScheduler().awake() > 0) {
+            node.assembly().deadlines().onActivity(Deadlines.POLL_NANOS); // The node measures the disk of all groups.
+        }
         host.catalogRuntime().loop().turn();
         if (journal.hasWork()) {
             host.writes().add(journal);

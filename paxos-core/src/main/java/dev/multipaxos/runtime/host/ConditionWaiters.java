@@ -39,6 +39,10 @@ final class ConditionWaiters {
         then.accept(why);
     }
 
+    synchronized boolean isEmpty() {
+        return added.isEmpty() && waiting.isEmpty();
+    }
+
     void poll(long nowNanos) {
         synchronized (this) {
             waiting.addAll(added);

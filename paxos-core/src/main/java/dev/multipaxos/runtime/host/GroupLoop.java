@@ -5,19 +5,18 @@ import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Batcher;
 import dev.multipaxos.runtime.calls.PendingProposals;
-import dev.multipaxos.runtime.feed.LogBackfill;
 import dev.multipaxos.runtime.group.EventLoop;
 import dev.multipaxos.runtime.group.GroupAssembly;
 import dev.multipaxos.runtime.leadership.Leadership;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.peer.Handshake;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Runs the event loop of a group on a host. When a host runs thousands of groups, their data is not in the CPU cache.
  * Accessing even one extra component of a group then costs more than running the protocol. An ordinary iteration of the
- * loop, called a {@linkplain #turn turn}, therefore only handles events. All other steps, such as ticks and deadline
- * checks, are left to the host's periodic {@linkplain #visit visit} of the group. Owned by the host's loop.
+ * loop, called a {@linkplain #turn turn}, therefore only handles events, unless one of the group's {@link Deadlines}
+ * has passed. Ticks are left to the host's periodic {@linkplain #visit visit} of the group. Owned by the host's loop.
  */
 final class GroupLoop {
     private static final int FEW_SLOTS = 8;
@@ -28,6 +27,9 @@ final class GroupLoop {
      */
     private static final int AWAITED_ELECTIONS = 4;
 
+    /** A group that skips its visits runs the tasks of {@link Deadlines#whileActive} at this interval. */
+    private static final long ACTIVE_NANOS = 1_000_000_000;
+
     private final GroupAssembly parts;
     private final EventLoop loop;
     private final Driver driver;
@@ -36,11 +38,12 @@ final class GroupLoop {
     private final PendingProposals proposals;
     private final Batcher batcher;
     private final Handshake handshake;
-    private final LogBackfill backfill;
+    private final Deadlines deadlines;
     private final boolean usesEvents;
 
     private final long electionNanos;
 
+    private int tickStretch = 1; // as of the last visit
     private boolean mayHaveCalls;
     private long followerRequests;
     private long
@@ -57,7 +60,7 @@ final class GroupLoop {
         this.proposals = parts.proposals();
         this.batcher = parts.batcher();
         this.handshake = parts.network().handshake();
-        this.backfill = parts.backfill();
+        this.deadlines = parts.deadlines();
         this.usesEvents = parts.execution().usesEvents();
     }
 
@@ -71,6 +74,13 @@ final class GroupLoop {
         mayHaveCalls |= loop.deliverEvents(false);
         mayHaveCalls |= leadership.poll();
         mayHaveCalls |= pollsForChosenSlots();
+        if (loop.isDue()) {
+            completeTurn(0);
+            mayHaveCalls = hasCalls();
+            deadlines.onActivity(ACTIVE_NANOS);
+            return;
+        }
+        deadlines.onActivity(ACTIVE_NANOS);
         if (mayHaveCalls) {
             loop.submit();
         }
@@ -80,32 +90,36 @@ final class GroupLoop {
         } while (mayHaveCalls && loop.submit());
         if (mayHaveCalls) {
             mayHaveCalls = hasCalls();
+            loop.setCommandTimer();
             parts.check().flush();
         }
         parts.apply().flush();
     }
 
-    /**
-     * Runs a complete turn that advances the protocol by the given number of ticks, possibly zero, and checks
-     * deadlines.
-     */
+    /** Runs a complete turn that advances the protocol by the given number of ticks, possibly zero. */
     void visit(int ticks, int tickStretch, int slotsInFlightMax) {
         batcher.limitSlotsInFlight(slotsInFlightMax);
+        this.tickStretch = tickStretch;
         loop.deliverEvents(false);
-        loop.pollMonitors();
-        loop.pass(ticks, tickStretch, loop.nowNanos());
-        loop.checkTimeouts(loop.nowNanos());
-        loop.submitAndFlush();
+        deadlines.onActivity(0);
+        completeTurn(ticks);
         mayHaveCalls = true;
     }
 
+    private void completeTurn(int ticks) {
+        loop.pollMonitors();
+        loop.pass(ticks, tickStretch, loop.nowNanos());
+        loop.runDue();
+        loop.submitAndFlush();
+    }
+
     /**
-     * {@return whether a command or read needs action from the loop} Commands that this leader has already proposed do
+     * {@return whether a command or a component needs action from the loop} Commands that this leader has already proposed do
      * not count.
      */
     private boolean hasCalls() {
         boolean proposes = leadership.isLeading() ? proposals.hasUnsent() : !proposals.isIdle();
-        return proposes || !batcher.isEmpty() || !parts.reads().isIdle();
+        return proposes || !batcher.isEmpty() || deadlines.isPolling();
     }
 
     /**
@@ -127,11 +141,6 @@ final class GroupLoop {
         return true;
     }
 
-    /** {@return whether a leadership transfer was requested or is in progress} */
-    boolean transfersLeadership() {
-        return replica.isHandingOver() || !leadership.leadershipTransfers().isIdle();
-    }
-
     /** {@return whether followers have recently sent requests, and so may be waiting for chosen slots} */
     boolean followersWait() {
         if (followerRequests != loop.followerRequests()) {
@@ -149,7 +158,7 @@ final class GroupLoop {
     boolean isSteady() {
         long chosen = replica.chosenUpTo();
         boolean isPlain = replica.isLeader()
-                ? !mayHaveCalls || (!proposals.hasUnsent() && parts.reads().isIdle())
+                ? !mayHaveCalls || !proposals.hasUnsent()
                 : !mayHaveCalls && replica.top() - chosen <= 1 && !parts.apply().isAwaitedAfter(chosen);
         return isPlain
                 && !usesEvents
@@ -159,8 +168,7 @@ final class GroupLoop {
                 && replica.knownUpTo() == chosen
                 && chosen - replica.slotOut() < 3 * FEW_SLOTS
                 && replica.isUndisturbed()
-                && !transfersLeadership()
-                && backfill.isIdle()
+                && !deadlines.isPolling()
                 && !handshake.hasLagging();
     }
 
@@ -168,16 +176,11 @@ final class GroupLoop {
     boolean hasOnlyApplyWork() {
         return !usesEvents
                 && !mayHaveCalls
-                && backfill.isIdle()
+                && !deadlines.isPolling()
                 && replica.leader() != 0
                 && replica.chosenUpTo() >= Math.max(replica.top(), replica.knownUpTo())
                 && replica.chosenUpTo() - replica.slotOut() < FEW_SLOTS
                 && !replica.isHandingOver();
-    }
-
-    /** {@return a lower bound on the time until a command reaches its deadline, in nanoseconds} */
-    long nanosToDeadline(long nowNanos) {
-        return proposals.nanosToDeadline(nowNanos);
     }
 
     /** Passes an input to the protocol. The caller must ensure that a turn runs afterwards. */
@@ -185,22 +188,14 @@ final class GroupLoop {
         driver.handle(input);
     }
 
-    /** {@return whether no call is pending and no component needs polling} */
+    /** {@return whether no command is pending, and no component is waiting for a condition} */
     boolean isIdle() {
-        return proposals.isIdle()
-                && parts.reads().isIdle()
-                && batcher.isEmpty()
-                && leadership.leadershipTransfers().isIdle()
-                && backfill.isIdle()
-                && !parts.snapshots().isRepairDue();
+        return loop.isIdle();
     }
 
-    /**
-     * {@return the nanoseconds until a timer or the member's session needs a visit; {@link Long#MAX_VALUE} if never}
-     */
+    /** {@return the nanoseconds until the group's earliest deadline; {@link Long#MAX_VALUE} if it has none} */
     long dueInNanos(long nowNanos) {
-        long timer = replica.isLeader() ? TimeUnit.MILLISECONDS.toNanos(batcher.dueInMillis()) : Long.MAX_VALUE;
-        return replica.leader() == 0 ? Long.MAX_VALUE : Math.min(timer, proposals.dueInNanos(nowNanos));
+        return deadlines.nanosUntilDue(nowNanos);
     }
 
     /** Releases memory that was allocated under high load. */

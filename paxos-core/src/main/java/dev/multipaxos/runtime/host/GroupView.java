@@ -111,11 +111,6 @@ final class GroupView {
         }
     }
 
-    /** {@return whether slots were chosen in the last second, or wait to be applied} */
-    boolean isActive() {
-        return slotsPerSecond > 0 || behindSlots > 0;
-    }
-
     /** {@return the load that this group adds to its leader's host} */
     long weight() {
         return 1 + slotsPerSecond / 10;

@@ -581,6 +581,7 @@ public final class HostCalls {
                 over.completeExceptionally(why.exception(false));
             }
         });
+        host.mailbox().poke(); // The loop may be sleeping through its ticks.
         return over;
     }
 

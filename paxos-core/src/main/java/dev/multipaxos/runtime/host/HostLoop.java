@@ -105,6 +105,7 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
     private volatile long runningNanos;
     private long nowNanos;
     private long tickedNanos;
+    private long sleptTicks; // The ticks after tickedNanos for which no turn is planned.
     private long lastHeartbeatNanos;
     private long balancedNanos;
     private long crowdedNanos; // The last time that a turn had at least CROWD groups.
@@ -164,8 +165,23 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
         return ending.get() == null;
     }
 
-    long nextTickNanos() {
-        return tickedNanos + tickNanos;
+    @Override
+    public long nextTickNanos() {
+        return tickedNanos + (sleptTicks + 1) * tickNanos;
+    }
+
+    /** Returns how many ticks need no turn. Only a host whose groups are all quiescent sleeps through any. */
+    private long ticksToSleep() {
+        if (tickScheduler.awake() > 0
+                || !conditionWaiters.isEmpty()
+                || !catalog.isIdle()
+                || peers.mayTimeOutWithin(heartbeatTicks())) {
+            return 0;
+        }
+        long nanos = Math.min(
+                lastHeartbeatNanos + heartbeatNanos - tickNanos / 2 - tickedNanos,
+                catalog.nextTickNanos() - tickedNanos);
+        return Math.max(0, (tickScheduler.wakeNanos(tickedNanos + nanos) - tickedNanos - 1) / tickNanos);
     }
 
     @Override
@@ -187,6 +203,12 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
         try {
             readClock();
             long startNanos = nowNanos;
+            // These ticks precede the events, so that they shorten no timeout that a heartbeat restarts.
+            long slept = Math.min(sleptTicks, (nowNanos - tickedNanos) / tickNanos);
+            if (slept > 0) {
+                peers.pass((int) slept);
+                tickScheduler.onWakeUp(nowNanos);
+            }
             slotPaths.enable(
                     isDiskHealthy && parts.journal().space().level() == DiskSpace.Level.PLENTY && !isBehind(1));
             parts.mailbox().clearPoke();
@@ -201,10 +223,11 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
             }
             turnGroups();
             if (due > 0) {
-                OutOfLine.run(() -> tick(due));
+                OutOfLine.run(() -> tick(due - slept));
             }
             push();
             window.onBusy(parts.time().nanoTime() - startNanos);
+            sleptTicks = wokenEpoch == peers.epoch() ? ticksToSleep() : 0;
         } finally {
             NodeLog.setLogContext(null);
         }

@@ -241,10 +241,7 @@ public final class HostRuntime {
 
         Transport.Host shared = parts.transport().host();
         sharesThread = shared != null;
-        Job turns = shared == null
-                ? loop
-                : new TransportThreadLoop(
-                        loop, parts.mailbox(), shared, parts.timing().tick().toNanos());
+        Job turns = shared == null ? loop : new TransportThreadLoop(loop, parts.mailbox(), shared, parts.time());
         List<Thread> all = new ArrayList<>();
         all.add(new NodeThread("paxos-" + parts.self() + "-loop", turns, failed));
         all.add(new NodeThread("paxos-" + parts.self() + "-storage", parts.storage(), failed));

@@ -478,11 +478,11 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         }
     }
 
-    /** Schedules a visit if this member leads, and another member may be fitter. */
-    void checkFitness() {
+    /** Runs a turn if one of the group's deadlines has passed. */
+    void turnIfDue() {
         RunningGroup run = running;
-        if (run != null) {
-            run.checkFitness();
+        if (run != null && run.isDue()) {
+            turn();
         }
     }
 

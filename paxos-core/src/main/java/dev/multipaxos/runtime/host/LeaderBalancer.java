@@ -116,9 +116,6 @@ final class LeaderBalancer {
             if (view.leader() == self) {
                 load += view.weight();
                 led.add(group);
-                if (view.isActive()) {
-                    group.checkFitness();
-                }
             } else if (group.running() != null && view.takeLeaderless(nowNanos, LEADERLESS_NANOS)) {
                 String name = group.entry().name();
                 host.listeners().dispatch(listener -> listener.groupLeaderless(name));

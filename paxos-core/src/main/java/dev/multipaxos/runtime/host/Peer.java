@@ -45,6 +45,10 @@ final class Peer {
     }
 
     /** {@return whether heartbeats currently arrive in both directions} */
+    boolean timesOutWithin(int ticks) {
+        return ticksUntilTimeout > 0 && ticksUntilTimeout <= ticks;
+    }
+
     boolean isReachable() {
         return isConnected && ticksUntilTimeout > 0 && acknowledgesThisHost;
     }

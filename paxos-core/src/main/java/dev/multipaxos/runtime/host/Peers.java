@@ -142,6 +142,16 @@ final class Peers {
         hasTraffic.clear();
     }
 
+    /** {@return whether a peer will time out after this many ticks, unless it is heard from} */
+    boolean mayTimeOutWithin(int ticks) {
+        for (Peer peer : all.values()) {
+            if (peer.timesOutWithin(ticks)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     private void updateReachable(Peer peer) {
         if (peer.isReachable() != reachable.contains(peer.id())) {
             reachable = all.values().stream()

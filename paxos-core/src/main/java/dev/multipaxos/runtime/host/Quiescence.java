@@ -74,7 +74,7 @@ final class Quiescence {
             return;
         }
         metEpoch = epoch;
-        node.featureLevelUpgrade().scheduleCheck(); // A busy group skips the periodic check.
+        node.deadlines().onActivity(0);
         for (Placement other : entry.placements()) {
             learnRole(other);
             if (other.host() != self && peers.get(other.host()).lastStatus().bootCount() != 0) {
@@ -169,12 +169,7 @@ final class Quiescence {
             boolean isDeposed = heard != null && replica.ballot().isBelow(heard.ballot());
             return replica.isAtRest() && !isDeposed && hasQuorum(0);
         }
-        // A witness that has requested a snapshot must stay awake, because only an awake group repeats the request. The
-        // witness need not stay awake if the snapshot's slot is not chosen yet, because no member can have such a
-        // snapshot.
-        long missing = node.snapshots().missing();
-        boolean awaitsSnapshot = missing > 0 && missing <= replica.chosenUpTo();
-        return heard == null ? !canElect() : replica.isAtRest() && agreesWith(heard) && !awaitsSnapshot;
+        return heard == null ? !canElect() : replica.isAtRest() && agreesWith(heard);
     }
 
     /**

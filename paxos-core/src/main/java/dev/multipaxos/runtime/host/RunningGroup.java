@@ -168,13 +168,6 @@ final class RunningGroup {
         loop.tickScheduler().wake(place);
     }
 
-    /** Implements {@link HostedGroup#checkFitness}. */
-    void checkFitness() {
-        if (parts.leaderFitness().needsCheck(loop.nowNanos())) {
-            loop.tickScheduler().wake(place);
-        }
-    }
-
     /** Ends the group's work after its member has stopped. */
     void stop() {
         closePath();
@@ -196,6 +189,10 @@ final class RunningGroup {
         return path != null && path.isProgressing();
     }
 
+    boolean isDue() {
+        return node.dueInNanos(loop.nowNanos()) <= 0;
+    }
+
     /** Processes all input that has arrived for the group. */
     void turn() {
         long before = replica.top() + replica.chosenUpTo();
@@ -209,7 +206,7 @@ final class RunningGroup {
             loop.tickScheduler().wake(place);
         } else {
             node.turn(path == null ? slotsInFlightMax() : path.beginTurn());
-            if (node.transfersLeadership()) {
+            if (replica.isHandingOver()) {
                 loop.tickScheduler().wake(place); // A transfer makes progress only in visits.
             }
             if (staysOnPath(replica.top() + replica.chosenUpTo() > before)) {
@@ -221,8 +218,7 @@ final class RunningGroup {
         }
         boolean hasOnlyApplyWork = node.hasOnlyApplyWork() && node.backlogBytes() < FEW_BYTES;
         afterTurn(hasOnlyApplyWork);
-        long now = loop.nowNanos();
-        long slackNanos = hasOnlyApplyWork ? Math.min(node.nanosToDeadline(now), work.dueInNanos(now)) : 0;
+        long slackNanos = hasOnlyApplyWork ? work.dueInNanos(loop.nowNanos()) : 0;
         loop.tickScheduler().turned(place, replica.top() + replica.chosenUpTo() > before, slackNanos);
     }
 
@@ -239,9 +235,7 @@ final class RunningGroup {
             leavePath();
             return false;
         }
-        long now = loop.nowNanos();
-        long deadlineNanos = node.nanosToDeadline(now);
-        long visitNanos = Math.min(deadlineNanos, work.dueInNanos(now));
+        long visitNanos = work.dueInNanos(loop.nowNanos());
         boolean isSteady = visitNanos > 0
                 && node.isSteady()
                 && replica.logBytes() <= loop.retainedBytesEach() + STEADY_BYTES
@@ -329,7 +323,7 @@ final class RunningGroup {
         }
         node.visit(!rests && quiescence.advise() ? loop.heartbeatTicks() : 0, loop.tickStretch(), slotsInFlightMax());
         afterTurn(false);
-        if (replica.isLeader() && (parts.leaderFitness().isStalled() || replica.isHandingOver())) {
+        if (replica.isLeader() && replica.isHandingOver()) {
             loop.tickScheduler().wake(place); // Further commands must not excuse the group from its next visit.
         }
         if (rests

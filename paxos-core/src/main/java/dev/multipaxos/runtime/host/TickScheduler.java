@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
  * processes input, and is then visited once per heartbeat interval. When a visit finds no work, the group becomes
  * quiescent. Only a limited number of groups may receive ticks per millisecond. When thousands of groups are awake,
  * each group therefore gets its ticks less often, and its timeouts take longer to expire. This keeps an overloaded host
- * from adding to its own load with retries and elections. A quiescent group is not tracked unless it has set an alarm
- * for a later visit. Owned by the loop.
+ * from adding to its own load with retries and elections. A group that skips a visit still gets a turn if one of its
+ * deadlines has passed. A quiescent group is tracked only by an alarm for its earliest deadline. Owned by the loop.
  */
 final class TickScheduler {
 
@@ -57,9 +57,6 @@ final class TickScheduler {
      */
     private static final int LINGER_ELECTIONS = 4;
 
-    /** The maximum delay of an alarm, so that a clock adjustment is eventually noticed. */
-    private static final long ALARM_NANOS_MAX = 60_000_000_000L;
-
     private final TimeSource time;
     private final long tickNanos;
     private final ArrayDeque<Place> hurried = new ArrayDeque<>();
@@ -81,6 +78,19 @@ final class TickScheduler {
 
     int awake() {
         return hurried.size() + awake.size();
+    }
+
+    /** {@return when the next tick is needed, or the given time if that is earlier} */
+    long wakeNanos(long latestNanos) {
+        if (awake() > 0 || !batching.isEmpty()) {
+            return nowNanos;
+        }
+        return alarms.isEmpty() || alarms.first().nanos - latestNanos > 0 ? latestNanos : alarms.first().nanos;
+    }
+
+    /** Sets the time after the host has slept through ticks. */
+    void onWakeUp(long now) {
+        nowNanos = now;
     }
 
     /** Schedules a visit after one heartbeat interval, unless one is already scheduled. */
@@ -158,7 +168,7 @@ final class TickScheduler {
         }
         remove(place);
         if (nanos != Long.MAX_VALUE) {
-            place.nanos = nowNanos + Math.max(1, Math.min(nanos, ALARM_NANOS_MAX));
+            place.nanos = nowNanos + Math.max(1, nanos);
             place.hasAlarm = alarms.add(place);
         }
     }
@@ -200,6 +210,7 @@ final class TickScheduler {
             next.isQueued = false;
             if (next.isExcused && !next.isSummoned && now - next.excusedUntil < 0) {
                 again(next);
+                next.group.turnIfDue();
             } else {
                 boolean isSummoned = next.isSummoned;
                 next.isExcused = false;

@@ -30,6 +30,9 @@ public final class FitnessReports {
     /** A report counts for this many windows. */
     private static final int FRESH_WINDOWS = 2;
 
+    /** With a longer interval, a report that is missed by jitter would make the distance unknown. */
+    private static final int FOLLOWER_PERIODS_MAX = 3;
+
     private record Received(Fitness report, long atNanos) {}
 
     private final int self;
@@ -43,6 +46,8 @@ public final class FitnessReports {
     private MachineMonitor machine;
     private @Nullable IntUnaryOperator hostOf; // Null if this member has its own connections.
     private boolean mayLead = true;
+    private long periods;
+    private int followerPeriods = 1; // The periods between two reports from one follower to another.
     private long periodNanos; // The start of the current period.
 
     public FitnessReports(
@@ -146,8 +151,32 @@ public final class FitnessReports {
             Set<Integer> peers = peers();
             received.keySet().retainAll(peers);
             machine.beginPeriod(peers, nowNanos);
-            peers.forEach(peer -> send(peer, Purpose.INFORM));
+            periods++;
+            for (int peer : peers) {
+                if (periods % followerPeriods == 0 || isLeaderLink(peer)) {
+                    send(peer, Purpose.INFORM);
+                }
+            }
         }
+    }
+
+    private boolean isLeaderLink(int peer) {
+        return replica.isLeader() || replica.leader() == 0 || replica.leader() == peer;
+    }
+
+    /** Makes a follower report to the other followers only once in this many periods, as far as the rules allow. */
+    public void spaceReports(int factor) {
+        followerPeriods = Math.min(factor, FOLLOWER_PERIODS_MAX);
+    }
+
+    /** {@return when the next reports are due} */
+    long nextPeriodNanos() {
+        return periodNanos + rules.periodNanos();
+    }
+
+    /** {@return whether this member is measuring a write or draining its links} */
+    boolean needsSamples() {
+        return !isHosted() && (machine.isWriting() || machine.drain().holdsCommands());
     }
 
     /** Asks all other members for their reports. */

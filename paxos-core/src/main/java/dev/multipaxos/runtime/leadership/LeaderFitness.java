@@ -4,6 +4,7 @@ import dev.multipaxos.Slowdown;
 import dev.multipaxos.Slowdown.Cause;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.leadership.FitnessRules.Candidate;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.AddressBook;
@@ -43,6 +44,8 @@ public final class LeaderFitness {
     private final FitnessReports reports;
     private final FitnessRules rules;
     private final TurnClock clock;
+    private final Deadlines.Timer timer;
+    private final Deadlines.Timer reportTimer;
     private final TransferRateLimit transfers; // Counts those of all members, in case the cause follows the role.
     private Consumer<Slowdown> findings = finding -> {};
 
@@ -78,6 +81,8 @@ public final class LeaderFitness {
         this.reports = reports;
         this.rules = reports.rules();
         this.clock = clock;
+        this.timer = clock.deadlines().whileActive(this::check);
+        this.reportTimer = clock.deadlines().lazyTimer(this::check);
         this.transfers = new TransferRateLimit(6 * rules.windowNanos(), 600 * rules.windowNanos());
         this.checkedNanos = clock.nowNanos();
         this.comparedNanos = checkedNanos;
@@ -97,6 +102,9 @@ public final class LeaderFitness {
     public void onReport(int from, Fitness report) {
         long nowNanos = clock.nowNanos();
         reports.onReport(from, report);
+        if (report.purpose().drains()) {
+            timer.poll();
+        }
         if (report.purpose().transfers() > 0) {
             transfers.adopt(report.purpose().transfers(), nowNanos);
         }
@@ -112,8 +120,8 @@ public final class LeaderFitness {
         }
     }
 
-    /** Samples the member, and starts a transfer if one is due. Called periodically while the group is awake. */
-    public void check(long nowNanos) {
+    /** Samples the member, and starts a transfer if one is due. */
+    private void check(long nowNanos) {
         reports.update(nowNanos);
         long elapsedNanos = Math.min(nowNanos - checkedNanos, rules.periodNanos());
         checkedNanos = nowNanos;
@@ -126,25 +134,16 @@ public final class LeaderFitness {
             compare(nowNanos);
             leaveIfWorse(nowNanos);
         }
-    }
-
-    /**
-     * Returns whether {@link #check} has work to do. A host calls this once per window for each active group that it
-     * leads, because it does not visit a group that makes progress. This method sends no message.
-     */
-    public boolean needsCheck(long nowNanos) {
-        if (!replica.isLeader()) {
-            return false;
+        if (!reports.isHosted()) {
+            reportTimer.at(reports.nextPeriodNanos());
         }
-        reports.update(nowNanos);
-        compare(nowNanos);
-        return isStalled()
-                || wantsReports(nowNanos)
-                || (isPersistent() && transfers.allows(nowNanos) && isConfirmed(nowNanos));
+        if (reports.needsSamples() || (replica.isLeader() && isStalled())) {
+            timer.poll();
+        }
     }
 
     /** {@return whether the state machine has stalled, so that a leader must stay awake} */
-    public boolean isStalled() {
+    private boolean isStalled() {
         return reports.stallNanos() >= rules.periodNanos();
     }
 

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.leadership;
 
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.config.NodeSettings;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.util.Backoff;
 import dev.multipaxos.wire.Contact;
@@ -56,8 +57,12 @@ public final class LeaderPriority {
         this.sinceNanos = nowNanos;
     }
 
-    /** Sends a request if one is due. */
-    public void requestIfDue(long nowNanos) {
+    /** Starts the checks, which are frequent enough to notice a short time in which this node could not lead. */
+    public void start(Deadlines deadlines) {
+        deadlines.every(initialDelayNanos / ELECTIONS / 4, this::requestIfDue);
+    }
+
+    private void requestIfDue(long nowNanos) {
         int present = leadership.leader();
         if (present != leader) {
             leader = present;

@@ -91,8 +91,8 @@ public final class Leadership implements PendingProposals.Target {
         this.clock = clock;
         this.view = View.of(replica);
         this.promisedAtStart = replica.promised();
-        this.leadershipTransfers =
-                new LeadershipTransfers(self, parts.driver(), parts.network(), parts.fitness(), this);
+        this.leadershipTransfers = new LeadershipTransfers(
+                self, parts.driver(), parts.network(), parts.fitness(), this, clock.deadlines());
     }
 
     public TermTracker terms() {

@@ -5,6 +5,7 @@ import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Call;
 import dev.multipaxos.runtime.calls.TransferLeadershipCall;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.peer.PeerLinks;
@@ -51,10 +52,20 @@ public final class LeadershipTransfers {
     private final FitnessReports fitness;
     private final Replica replica;
     private final Leadership leadership;
+    private final Deadlines deadlines;
+    private final Deadlines.Timer timer; // The turn in which it runs also calls poll.
     private final List<LocalTransferRequest> localRequests = new ArrayList<>();
     private final List<TransferRequester> requesters = new ArrayList<>();
 
-    LeadershipTransfers(int self, Driver driver, PeerNetwork network, FitnessReports fitness, Leadership leadership) {
+    LeadershipTransfers(
+            int self,
+            Driver driver,
+            PeerNetwork network,
+            FitnessReports fitness,
+            Leadership leadership,
+            Deadlines deadlines) {
+        this.deadlines = deadlines;
+        this.timer = deadlines.expiryTimer(this::checkTimeouts);
         this.self = self;
         this.driver = driver;
         this.network = network;
@@ -75,6 +86,7 @@ public final class LeadershipTransfers {
 
     public void add(TransferLeadershipCall call) {
         localRequests.add(new LocalTransferRequest(call));
+        timer.at(deadlines.nowNanos());
     }
 
     /**
@@ -86,6 +98,7 @@ public final class LeadershipTransfers {
             String problem = begin(wanted.to());
             if (problem == null) {
                 requesters.add(new TransferRequester(from, wanted.to()));
+                timer.poll();
             } else {
                 network.send(from, new ControlMessage.TransferLeadershipRefused(wanted.to(), problem));
             }
@@ -241,14 +254,9 @@ public final class LeadershipTransfers {
         return network.isConnected(node) && !network.isWitness(node) && network.supports(node, FeatureLevels.MEMBERS);
     }
 
-    /** {@return whether no local request is pending} */
-    public boolean isIdle() {
-        return localRequests.isEmpty();
-    }
-
-    public void checkTimeouts(long nowNanos) {
-        if (localRequests.isEmpty()) {
-            return;
+    private void checkTimeouts(long nowNanos) {
+        if (!localRequests.isEmpty() || !requesters.isEmpty()) {
+            timer.poll();
         }
         for (LocalTransferRequest localTransferRequest : localRequests) {
             if (localTransferRequest.call.deadlineNanos() - nowNanos <= 0) {

@@ -1,10 +1,12 @@
 package dev.multipaxos.runtime.leadership;
 
 import dev.multipaxos.core.Ballot;
+import dev.multipaxos.runtime.calls.Call;
 import dev.multipaxos.runtime.calls.CallEvents;
-import dev.multipaxos.runtime.calls.PendingReads;
+import dev.multipaxos.runtime.calls.OpenCalls;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.locks.GroupLocks;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
@@ -30,7 +32,8 @@ public final class LockService {
             ClusterFeatureLevels levels,
             Leadership leadership,
             MetadataProposer metadata,
-            PendingReads reads,
+            OpenCalls open,
+            Deadlines deadlines,
             Mailbox<? extends CallEvents> mailbox,
             RequestBudget requestBudget,
             TimeSource time) {}
@@ -94,7 +97,7 @@ public final class LockService {
         return replied(LockReply.of(Math.max(recordedNanos, uptimeNanos)));
     }
 
-    private CompletableFuture<LockResponse> start(HeldCall<LockResponse> call) {
+    private CompletableFuture<LockResponse> start(Call<LockResponse> call) {
         if (!parts.mailbox().add(call)) {
             call.succeed(LockResponse.failed("the member has stopped"));
         }
@@ -115,8 +118,9 @@ public final class LockService {
     }
 
     /** A command that waits for its execution. */
-    private final class Proposal extends HeldCall<LockResponse> {
+    private final class Proposal extends Call<LockResponse> {
         private final LockRequest request;
+        private final Deadlines.Timer timer = parts.deadlines().timer(this::onWaiting);
         // From this time on, a caller is told that locks are not enabled. At the deadline, it would no longer listen.
         private final long explainNanos;
         private long id;
@@ -125,7 +129,7 @@ public final class LockService {
         private boolean wasEnabled; // when the command was last sent
 
         Proposal(LockRequest request, long deadlineNanos) {
-            super(parts.requestBudget(), deadlineNanos);
+            super(parts.requestBudget(), 0, deadlineNanos);
             this.request = request;
             this.explainNanos = deadlineNanos - (deadlineNanos - parts.time().nanoTime()) / 2;
         }
@@ -134,12 +138,15 @@ public final class LockService {
         public void deliverTo(CallEvents loop) {
             id = ++lastId;
             parts.locks().awaitReply(id, reply -> succeed(LockResponse.of(reply)));
-            parts.reads().hold(this);
+            parts.open().add(this);
             onWaiting(parts.time().nanoTime());
         }
 
-        @Override
-        public void onWaiting(long nowNanos) {
+        private void onWaiting(long nowNanos) {
+            if (isDone()) {
+                return;
+            }
+            timer.poll();
             if (!parts.metadata().problem().isEmpty()) {
                 return;
             }
@@ -170,12 +177,12 @@ public final class LockService {
     }
 
     /** A query that waits until a lock has another holder than the one that the caller knows. */
-    private final class HolderPoll extends HeldCall<LockResponse> {
+    private final class HolderPoll extends Call<LockResponse> {
         private final LockRequest request;
         private long id;
 
         HolderPoll(LockRequest request, long endNanos) {
-            super(parts.requestBudget(), endNanos);
+            super(parts.requestBudget(), 0, endNanos);
             this.request = request;
         }
 
@@ -183,7 +190,7 @@ public final class LockService {
         public void deliverTo(CallEvents loop) {
             id = ++lastId;
             parts.locks().awaitHolder(id, request.name(), holder -> succeed(LockResponse.of(holder)));
-            parts.reads().hold(this);
+            parts.open().add(this);
             if (parts.locks().query(request).token() != request.number()) {
                 expire();
             }

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.leadership;
 
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.wire.peer.ControlMessage.Fitness;
 import java.util.Collections;
 import java.util.Map;
@@ -28,6 +29,7 @@ final class MachineMonitor {
     private long windowNanos; // The start of the current window.
     private long writingSumNanos;
     private int samples;
+    private boolean wasWriting;
     private long diskDelayNanos;
     private double applyShare;
 
@@ -44,13 +46,17 @@ final class MachineMonitor {
         writingNanos = writing;
     }
 
-    /** Samples the disk. Called at a regular interval that is much shorter than a period. */
+    /** Samples the disk. Called at short intervals while the member is active, and otherwise once per period. */
     void sample(long nowNanos) {
         long writing = writingNanos.getAsLong();
         diskStallNanos = Math.min(writing, diskStallNanos + Math.min(nowNanos - sampledNanos, rules.periodNanos()));
+        // The samples that an idle member has left out would have found no write.
+        samples += wasWriting
+                ? 1
+                : (int) Math.max(1, Math.min(nowNanos - sampledNanos, rules.periodNanos()) / Deadlines.POLL_NANOS);
+        wasWriting = writing > 0;
         sampledNanos = nowNanos;
         writingSumNanos += diskStallNanos;
-        samples++;
         if (nowNanos - windowNanos >= rules.windowNanos()) {
             diskDelayNanos = 2 * writingSumNanos / samples; // On average, a sample finds a write half done.
             applyShare = (double) applyNanos.sumThenReset() / (nowNanos - windowNanos);
@@ -58,6 +64,11 @@ final class MachineMonitor {
             samples = 0;
             windowNanos = nowNanos;
         }
+    }
+
+    /** {@return whether the last sample found a write in progress} */
+    boolean isWriting() {
+        return wasWriting;
     }
 
     /** Begins a period, and forgets the processes that are not among the given peers. */

@@ -2,8 +2,10 @@ package dev.multipaxos.runtime.leadership;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.core.Ballot;
+import dev.multipaxos.runtime.calls.Call;
 import dev.multipaxos.runtime.calls.CallEvents;
-import dev.multipaxos.runtime.calls.PendingReads;
+import dev.multipaxos.runtime.calls.OpenCalls;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.metadata.GroupMetadata;
@@ -25,7 +27,7 @@ public final class MetadataProposer {
     private final GroupMetadata metadata;
     private final Leadership leadership;
     private final PeerNetwork network;
-    private final PendingReads reads;
+    private final OpenCalls open;
     private final RequestBudget requestBudget;
     private final TurnClock clock;
     private long lastToken;
@@ -38,14 +40,14 @@ public final class MetadataProposer {
             GroupMetadata metadata,
             Leadership leadership,
             PeerNetwork network,
-            PendingReads reads,
+            OpenCalls open,
             RequestBudget requestBudget,
             TurnClock clock,
             long seed) {
         this.metadata = metadata;
         this.leadership = leadership;
         this.network = network;
-        this.reads = reads;
+        this.open = open;
         this.requestBudget = requestBudget;
         this.clock = clock;
         this.lastToken = new SplittableRandom(seed).nextLong() >>> 2;
@@ -72,19 +74,20 @@ public final class MetadataProposer {
         return proposal.future();
     }
 
-    private final class Proposal extends HeldCall<Integer> {
+    private final class Proposal extends Call<Integer> {
+        private final Deadlines.Timer timer = clock.deadlines().timer(this::onWaiting);
         private final Command command;
         private Ballot sentIn = Ballot.ZERO;
         private long sentNanos;
 
         Proposal(Command command, long deadlineNanos) {
-            super(requestBudget, deadlineNanos);
+            super(requestBudget, 0, deadlineNanos);
             this.command = command;
         }
 
         void begin() {
             metadata.await(command.sequence(), this::succeed);
-            reads.hold(this);
+            open.add(this);
             onWaiting(clock.nowNanos());
         }
 
@@ -93,8 +96,11 @@ public final class MetadataProposer {
             begin();
         }
 
-        @Override
-        public void onWaiting(long nowNanos) {
+        private void onWaiting(long nowNanos) {
+            if (isDone()) {
+                return;
+            }
+            timer.poll();
             boolean isDue = !leadership.ballot().equals(sentIn) || nowNanos - sentNanos >= RESEND_NANOS;
             if (isDue && problem().isEmpty()) {
                 sentIn = leadership.ballot();

@@ -78,8 +78,13 @@ public final class PeerDiskStatus {
         return report == null ? NOTHING : report.message();
     }
 
-    /** Repeats this node's report, and discards the expired reports of other nodes. Called periodically. */
-    public void refreshReports() {
+    /** Starts to repeat this node's report, and to discard the expired reports of other nodes. */
+    public void start() {
+        clock.deadlines().whileActive(nowNanos -> hasChanged = true); // A connection may have changed.
+        clock.deadlines().every(repeatNanos / 2, nowNanos -> refreshReports());
+    }
+
+    private void refreshReports() {
         hasChanged = true;
         if (!own.equals(NOTHING) && clock.nowNanos() - lastSentNanos >= repeatNanos) {
             sendToAll();

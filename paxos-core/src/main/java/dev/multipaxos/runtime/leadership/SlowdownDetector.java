@@ -8,6 +8,7 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Batcher;
 import dev.multipaxos.runtime.calls.Bottleneck;
 import dev.multipaxos.runtime.leadership.FitnessRules.Candidate;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.peer.ControlMessage.Fitness;
@@ -83,7 +84,7 @@ public final class SlowdownDetector {
             FitnessReports reports,
             Batcher batcher,
             LongSupplier rejections,
-            long nowNanos) {
+            Deadlines deadlines) {
         this.self = replica.self();
         this.replica = replica;
         this.addresses = addresses;
@@ -91,7 +92,8 @@ public final class SlowdownDetector {
         this.rules = reports.rules();
         this.batcher = batcher;
         this.rejections = rejections;
-        this.nowNanos = nowNanos;
+        this.nowNanos = deadlines.nowNanos();
+        deadlines.every(rules.periodNanos(), this::update);
     }
 
     /** Makes a host's catalog count the rejections of all groups. */
@@ -117,11 +119,7 @@ public final class SlowdownDetector {
         add(new Slowdown(peer, Cause.LINK_SILENT, detail), 0, EVENT_WINDOWS * rules.windowNanos());
     }
 
-    /** Updates the results once per period. */
-    public void update(long now) {
-        if (now - nowNanos < rules.periodNanos()) {
-            return;
-        }
+    private void update(long now) {
         nowNanos = now;
         List<Integer> members = List.copyOf(replica.register().members().nodes());
         List<Candidate> known = reports.of(members, now);

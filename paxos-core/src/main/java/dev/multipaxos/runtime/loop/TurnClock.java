@@ -7,11 +7,18 @@ package dev.multipaxos.runtime.loop;
 public final class TurnClock {
 
     private final TimeSource time;
+    private final Deadlines deadlines;
     private long nowNanos;
 
     public TurnClock(TimeSource time) {
         this.time = time;
         begin();
+        this.deadlines = new Deadlines(this);
+    }
+
+    /** {@return the timers that follow this clock} */
+    public Deadlines deadlines() {
+        return deadlines;
     }
 
     /** Reads the clock at the start of a turn. */

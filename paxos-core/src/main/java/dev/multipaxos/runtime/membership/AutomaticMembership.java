@@ -9,6 +9,7 @@ import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.calls.ReadCall;
 import dev.multipaxos.runtime.leadership.MetadataProposer;
 import dev.multipaxos.runtime.leadership.PeerDiskStatus;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.AddressBook;
@@ -45,6 +46,7 @@ public final class AutomaticMembership {
 
     private final Parts parts;
     private final AddressList list;
+    private final Deadlines.Timer timer;
     private final JoinHistory history;
     private final @Nullable AutomaticJoin join;
 
@@ -56,11 +58,13 @@ public final class AutomaticMembership {
             Parts parts,
             TurnClock clock) {
         this.parts = parts;
+        this.timer = clock.deadlines().whileActive(this::check);
+        clock.deadlines().every(JoinHistory.INTERVAL_NANOS, this::observe);
         AddressBook addresses = parts.network().addresses();
         MemberChanges changes = parts.changes();
         AddressProbe probe = new AddressProbe(identity, parts.network().handshake(), transport, clock);
         this.list = new AddressList(identity, start.listed(), addresses, probe);
-        this.history = new JoinHistory(addresses, clock.nowNanos());
+        this.history = new JoinHistory(addresses);
         this.join = start.cluster().isEmpty()
                 ? null
                 : new AutomaticJoin(
@@ -109,14 +113,18 @@ public final class AutomaticMembership {
         return read.future();
     }
 
-    /** Called periodically. */
-    public void checkTimeouts(long nowNanos) {
+    private void check(long nowNanos) {
         list.check();
+        if (join != null && !join.isDone()) {
+            join.checkTimeouts(nowNanos);
+            timer.poll();
+        }
+    }
+
+    private void observe(long nowNanos) {
+        list.check(); // The responses to its requests are no input of the group.
         if (parts.replica().leader() != 0) {
             history.update(parts.replica().register(), parts.network(), nowNanos);
-        }
-        if (join != null) {
-            join.checkTimeouts(nowNanos);
         }
     }
 

@@ -6,21 +6,28 @@ import dev.multipaxos.runtime.calls.CallEvents;
 import dev.multipaxos.runtime.calls.LeaderCall;
 import dev.multipaxos.runtime.calls.ProposeCall;
 import dev.multipaxos.runtime.calls.ReadCall;
+import dev.multipaxos.runtime.loop.Deadlines;
 import java.util.ArrayDeque;
 
 /** Holds the application's commands and reads until {@link AutomaticJoin#mayServe}. Owned by the event loop. */
 public final class CallsAwaitingJoin {
     private final AutomaticJoin join;
+    private final Deadlines.Timer expiry;
     private final ArrayDeque<Call<?>> calls = new ArrayDeque<>();
 
-    public CallsAwaitingJoin(AutomaticJoin join) {
+    public CallsAwaitingJoin(AutomaticJoin join, Deadlines deadlines) {
         this.join = join;
+        this.expiry = deadlines.expiryTimer(this::expire);
     }
 
     /** Keeps an event if it is a command or a read, and returns whether it did. */
     public boolean hold(Object event) {
-        return (event instanceof ProposeCall || event instanceof ReadCall || event instanceof LeaderCall)
-                && calls.add((Call<?>) event);
+        if (!(event instanceof ProposeCall || event instanceof ReadCall || event instanceof LeaderCall)) {
+            return false;
+        }
+        Call<?> call = (Call<?>) event;
+        expiry.at(call.deadlineNanos());
+        return calls.add(call);
     }
 
     /** Delivers the calls in their original order if the node may serve, and returns whether it may. */
@@ -34,12 +41,14 @@ public final class CallsAwaitingJoin {
     }
 
     /** Fails the calls whose deadline has passed. */
-    public void expire(long nowNanos) {
+    private void expire(long nowNanos) {
         for (Call<?> call : calls) {
             if (call.deadlineNanos() - nowNanos <= 0) {
                 call.fail(new PaxosException.Unavailable(
                         "the call was not executed, because this process is waiting for its cluster: "
                                 + join.progress()));
+            } else {
+                expiry.at(call.deadlineNanos());
             }
         }
         calls.removeIf(Call::isDone);

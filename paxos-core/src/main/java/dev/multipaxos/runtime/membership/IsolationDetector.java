@@ -4,6 +4,7 @@ import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.PeerNetwork;
+import java.util.function.LongSupplier;
 
 /**
  * Reconnects when this node receives no messages although peers are connected. The node may have been removed while it
@@ -29,8 +30,13 @@ public final class IsolationDetector {
         this.checkedNanos = lastReceivedNanos;
     }
 
+    /** Starts the checks. The argument supplies the time at which the last frame arrived. */
+    public void start(LongSupplier lastFrameNanos) {
+        clock.deadlines().every(timeoutNanos / 8, nowNanos -> checkTimeouts(lastFrameNanos.getAsLong()));
+    }
+
     /** Reconnects to all connected peers if the timeout has elapsed. */
-    public void checkTimeouts(long lastFrameNanos) {
+    private void checkTimeouts(long lastFrameNanos) {
         // A pause of this process is no silence of its peers, whose messages it may not have read yet.
         lastReceivedNanos += Math.max(0, clock.nowNanos() - checkedNanos - timeoutNanos / 2);
         checkedNanos = clock.nowNanos();

@@ -16,7 +16,7 @@ import java.util.TreeSet;
  * nodes that have left without becoming members. Nothing is stored. Owned by the event loop.
  */
 final class JoinHistory {
-    private static final long INTERVAL_NANOS = Duration.ofMillis(200).toNanos();
+    static final long INTERVAL_NANOS = Duration.ofMillis(200).toNanos();
 
     /** The joins at an address are forgotten this long after the last one. */
     private static final long JOINS_NANOS = Duration.ofDays(1).toNanos();
@@ -36,12 +36,10 @@ final class JoinHistory {
     private final Map<Integer, NonMember> nonMembers = new HashMap<>();
     private Map<Integer, String> members; // at the last update
     private volatile Set<Integer> waiting = Set.of();
-    private long checkedNanos;
 
-    JoinHistory(AddressBook addresses, long nowNanos) {
+    JoinHistory(AddressBook addresses) {
         this.addresses = addresses;
         this.members = addresses.members();
-        this.checkedNanos = nowNanos;
     }
 
     /** {@return how many nodes at an address have recently become members} */
@@ -57,10 +55,6 @@ final class JoinHistory {
 
     /** Called periodically, while this node knows a leader. Otherwise it might take a new member for a non-member. */
     void update(Register register, PeerNetwork network, long nowNanos) {
-        if (nowNanos - checkedNanos < INTERVAL_NANOS) {
-            return;
-        }
-        checkedNanos = nowNanos;
         joins.values().removeIf(recent -> nowNanos - recent.lastNanos() > JOINS_NANOS);
         countJoins(nowNanos);
         for (Contact contact : addresses.contacts()) {

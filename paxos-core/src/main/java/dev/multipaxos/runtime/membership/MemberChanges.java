@@ -10,13 +10,13 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.core.Voter;
 import dev.multipaxos.runtime.calls.ChangeCall;
-import dev.multipaxos.runtime.calls.ClientService;
 import dev.multipaxos.runtime.calls.MembershipHandler;
 import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.leadership.PeerDiskStatus;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.NodeIdentity;
@@ -53,7 +53,6 @@ public final class MemberChanges implements MembershipHandler {
             JournalQueue storage,
             PeerNetwork network,
             IntToLongFunction announcedStorage,
-            ClientService clients,
             ClusterFeatureLevels levels) {}
 
     private static final long REPEAT_NANOS = 100_000_000;
@@ -68,6 +67,7 @@ public final class MemberChanges implements MembershipHandler {
     private final Leadership leadership;
     private final PeerDiskStatus disks;
     private final TurnClock clock;
+    private final Deadlines.Timer timer;
     private final List<ChangeCall> calls = new ArrayList<>();
     private final Map<Long, Long> wanted =
             new LinkedHashMap<>(); // when each request was last received, in order of arrival
@@ -92,6 +92,7 @@ public final class MemberChanges implements MembershipHandler {
         this.leadership = leadership;
         this.disks = disks;
         this.clock = clock;
+        this.timer = clock.deadlines().timer(this::checkTimeouts);
         this.lastSentNanos = clock.nowNanos();
     }
 
@@ -99,11 +100,12 @@ public final class MemberChanges implements MembershipHandler {
 
     public void add(ChangeCall call) {
         calls.add(call);
+        timer.poll();
         lastSentNanos = clock.nowNanos() - REPEAT_NANOS; // send immediately
     }
 
-    /** Checks the progress of the local requests and repeats them. Called periodically. */
-    public void checkTimeouts(long nowNanos) {
+    /** Checks the progress of the local requests and repeats them. */
+    private void checkTimeouts(long nowNanos) {
         boolean isRepeatDue = nowNanos - lastSentNanos >= REPEAT_NANOS;
         lastSentNanos = isRepeatDue ? nowNanos : lastSentNanos;
         Register register = replica.register();
@@ -129,7 +131,9 @@ public final class MemberChanges implements MembershipHandler {
         } else {
             wanted.clear();
         }
-        parts.clients().publishMembers();
+        if (!calls.isEmpty() || !wanted.isEmpty()) {
+            timer.poll();
+        }
     }
 
     /** {@return whether the configuration of the last change is in effect} */
@@ -224,6 +228,7 @@ public final class MemberChanges implements MembershipHandler {
             return refuse(changeRequest, obstacle); // The node asks again, and other changes can run meanwhile.
         }
         wanted.put(changeRequest.change(), clock.nowNanos());
+        timer.poll();
         if (!isFirst(changeRequest)) {
             return waiting(changeRequest, 0, 0, "another membership change is ahead of this one");
         } else if (!register.isSettled()) {

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.membership;
 
 import dev.multipaxos.Member;
 import dev.multipaxos.runtime.config.NodeSettings;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.runtime.peer.NodeIdentity;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -32,10 +34,12 @@ public final class SeedSearch {
     private final Transport transport;
     private final Mailbox<? extends PeerEvents> mailbox;
     private final List<String> seeds;
+    private final BooleanSupplier isMissing;
+    private final Deadlines.Timer timer;
     private long requestedNanos;
     private int turn;
     private int left; // addresses left in this round
-    private volatile boolean lastRequestFailed; // whether the last request failed; set by the transport
+    private boolean lastRequestFailed;
 
     public SeedSearch(
             NodeSettings<?, ?> settings,
@@ -43,7 +47,10 @@ public final class SeedSearch {
             LongSupplier instanceId,
             List<Contact> contacts,
             Mailbox<? extends PeerEvents> mailbox,
-            long nowNanos) {
+            BooleanSupplier isMissing,
+            Deadlines deadlines) {
+        this.isMissing = isMissing;
+        this.timer = deadlines.whileActive(this::requestIfDue);
         this.identity = identity;
         this.instanceId = instanceId;
         this.transport = settings.transport();
@@ -51,7 +58,7 @@ public final class SeedSearch {
         this.seeds = settings.joinConfig() == null
                 ? outdatedAddresses(settings, contacts)
                 : settings.joinConfig().seeds();
-        this.requestedNanos = nowNanos - REQUEST_INTERVAL_NANOS; // the first request is due immediately
+        this.requestedNanos = deadlines.nowNanos() - REQUEST_INTERVAL_NANOS; // the first request is due immediately
     }
 
     /**
@@ -73,9 +80,13 @@ public final class SeedSearch {
     }
 
     /** Queries the next address if a request is due and a member is unreachable. */
-    public void checkTimeouts(boolean isMissing, long nowNanos) {
+    private void requestIfDue(long nowNanos) {
+        if (seeds.isEmpty() || !isMissing.getAsBoolean()) {
+            return;
+        }
         boolean begins = nowNanos - requestedNanos >= REQUEST_INTERVAL_NANOS;
-        if (seeds.isEmpty() || !isMissing || !(begins || (lastRequestFailed && left > 0))) {
+        timer.at((begins ? nowNanos : requestedNanos) + REQUEST_INTERVAL_NANOS);
+        if (!begins && !(lastRequestFailed && left > 0)) {
             return;
         }
         left = (begins ? seeds.size() : left) - 1;
@@ -89,7 +100,7 @@ public final class SeedSearch {
                     && !InstanceId.differ(response.instanceId(), instanceId.getAsLong())) {
                 mailbox.add(new PeerGate.Described(response.contacts()));
             } else {
-                lastRequestFailed = true;
+                mailbox.add(loop -> lastRequestFailed = true);
             }
         });
     }

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.monitoring;
 
 import dev.multipaxos.NodeHealth;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.NodeLog;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -89,6 +90,16 @@ public final class HealthLog {
         this.health = health;
         this.nextCheckNanos = nowNanos + FIRST_CHECK_NANOS;
         this.lastLoggedNanos = nowNanos;
+    }
+
+    /** Starts the checks of a node. They continue while its loop is blocked on the disk. */
+    public void start(Deadlines deadlines) {
+        deadlines
+                .expiryTimer(nowNanos -> {
+                    logIfDue(nowNanos);
+                    start(deadlines);
+                })
+                .at(nextCheckNanos);
     }
 
     /** Checks the node's health if a check is due, and logs the result. */

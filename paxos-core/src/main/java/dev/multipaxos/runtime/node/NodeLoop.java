@@ -5,33 +5,32 @@ import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.group.EventLoop;
 import dev.multipaxos.runtime.group.GroupAssembly;
 import dev.multipaxos.runtime.group.GroupRuntime;
+import dev.multipaxos.runtime.leadership.FitnessReports;
 import dev.multipaxos.runtime.leadership.LeaderPriority;
-import dev.multipaxos.runtime.leadership.PeerDiskStatus;
-import dev.multipaxos.runtime.leadership.SlowdownDetector;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.membership.AutomaticJoin;
-import dev.multipaxos.runtime.membership.AutomaticMembership;
 import dev.multipaxos.runtime.membership.IsolationDetector;
-import dev.multipaxos.runtime.membership.MembershipMonitor;
 import dev.multipaxos.runtime.membership.SeedSearch;
 import dev.multipaxos.runtime.monitoring.HealthLog;
 import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.startup.SeedCheck;
 import dev.multipaxos.util.OutOfLine;
 import dev.multipaxos.wire.BootstrapConfig;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the event loop of a member that has its own connections. Every turn includes all steps of the {@link EventLoop},
- * and ticks follow the clock. This class also runs the periodic tasks that only such a member needs: finding the
- * current addresses of unreachable members, reconnecting, requesting leadership by priority, and logging health
- * problems.
+ * and ticks follow the clock. An idle member sleeps through the ticks that can have no effect, until its next deadline.
+ * This class also starts the components that only such a member needs: finding the current addresses of unreachable
+ * members, reconnecting, requesting leadership by priority, and logging health problems.
  */
 public final class NodeLoop implements TransportThreadLoop.Loop {
 
-    /** The interval for checking deadlines and retrying requests whose responses were lost. */
-    private static final long CHECK_INTERVAL_NANOS = 20_000_000;
+    /** An idle member turns at least this often, for its lazy timers and for the state that other threads publish. */
+    private static final long SLEEP_NANOS_MAX = 100_000_000;
 
     private final EventLoop loop;
     private final Mailbox<?> mailbox;
@@ -40,22 +39,17 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
     private final Meters meters;
     private final Runnable ended;
     private final ApplyWakeupPolicy applyWakeup;
-    private final SeedCheck seedCheck;
-    private final SeedSearch seeds;
-    private final AutomaticMembership automaticMembership;
-    private final MembershipMonitor members;
-    private final IsolationDetector isolationDetector;
-    private final LeaderPriority leaderPriority;
-    private final PeerDiskStatus disks;
-    private final SlowdownDetector slowdowns;
-    private final @Nullable HealthLog health; // null for the catalog of a host, because the host logs its own health
+    private final Deadlines deadlines;
+    private final FitnessReports reports;
+    private final boolean isCatalog;
     private final long tickNanos;
+    private final int heartbeatTicks;
     private final int ticksPerTurnMax;
 
     private volatile boolean stopping;
     private volatile @Nullable Thread thread; // the thread that runs the turns
     private long tickedNanos;
-    private long checkedNanos;
+    private long sleptTicks; // the ticks after tickedNanos for which no turn is planned
 
     /**
      * Creates the loop.
@@ -79,41 +73,40 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
                 parts.batcher(),
                 parts.proposals(),
                 parts.admissionControl());
-        this.seedCheck =
-                new SeedCheck(settings, group.identity(), parts.network().handshake()::instanceId, replica);
-        this.seeds = new SeedSearch(
-                settings,
-                group.identity(),
-                parts.network().handshake()::instanceId,
-                parts.network().addresses().contacts(),
-                parts.mailbox(),
-                now);
-        this.automaticMembership = parts.automaticMembership();
-        this.members = parts.membershipMonitor();
-        this.isolationDetector = new IsolationDetector(settings, parts.network(), parts.leadership(), parts.clock());
-        this.leaderPriority = new LeaderPriority(
-                settings,
-                replica,
-                parts.network().addresses(),
-                parts.fitnessReports(),
-                parts.leaderFitness()::allowsTransfer,
-                parts.leadership(),
-                parts.admissionControl(),
-                now);
-        this.disks = parts.admissionControl().disks();
-        this.slowdowns = parts.slowdowns();
-        this.health = settings.group() == BootstrapConfig.CATALOG
-                ? null
-                : new HealthLog(settings.node(), () -> group.status().health(), time.nanoTime());
+        this.deadlines = parts.deadlines();
+        this.reports = parts.fitnessReports();
+        this.isCatalog = settings.group() == BootstrapConfig.CATALOG;
         this.tickNanos = settings.timing().tick().toNanos();
+        this.heartbeatTicks = settings.timing().heartbeatTicks();
         this.ticksPerTurnMax = Math.max(1, settings.timing().electionTicks() / 2);
         this.tickedNanos = now;
-        this.checkedNanos = now;
-        loop.restrictBy(seedCheck);
-        if (health != null) {
-            loop.runWhileBlocked(health::logIfDue);
+
+        LongSupplier instanceId = parts.network().handshake()::instanceId;
+        loop.restrictBy(new SeedCheck(settings, group.identity(), instanceId, replica, deadlines));
+        SeedSearch unused = new SeedSearch(
+                settings,
+                group.identity(),
+                instanceId,
+                parts.network().addresses().contacts(),
+                parts.mailbox(),
+                parts.membershipMonitor()::isMissingSome,
+                deadlines);
+        new IsolationDetector(settings, parts.network(), parts.leadership(), parts.clock()).start(loop::lastFrameNanos);
+        new LeaderPriority(
+                        settings,
+                        replica,
+                        parts.network().addresses(),
+                        reports,
+                        parts.leaderFitness()::allowsTransfer,
+                        parts.leadership(),
+                        parts.admissionControl(),
+                        now)
+                .start(deadlines);
+        parts.admissionControl().disks().start();
+        if (!isCatalog) { // A host logs its own health.
+            new HealthLog(settings.node(), () -> group.status().health(), time.nanoTime()).start(deadlines);
         }
-        AutomaticJoin join = automaticMembership.join();
+        AutomaticJoin join = parts.automaticMembership().join();
         if (join != null) {
             loop.holdCallsFor(join);
         }
@@ -131,9 +124,9 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
         ended.run();
     }
 
-    /** {@return when the next tick is due, on the clock of the loop} */
+    @Override
     public long nextTickNanos() {
-        return tickedNanos + tickNanos;
+        return tickedNanos + (sleptTicks + 1) * tickNanos;
     }
 
     /** Processes all pending events and runs the work that is due. */
@@ -142,14 +135,28 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
         if (thread == null) {
             thread = Thread.currentThread();
         }
+        // These ticks precede the events. Otherwise they would shorten the timeout that a heartbeat has just restarted.
+        long slept = sleptTicks == 0 ? 0 : Math.min(sleptTicks, (time.nanoTime() - tickedNanos) / tickNanos);
+        tickedNanos += slept * tickNanos;
+        loop.tick(slept);
+
         loop.deliverEvents(true);
         loop.pollMonitors();
-        long nowNanos = loop.nowNanos();
-        if (nowNanos - tickedNanos >= tickNanos || nowNanos - checkedNanos >= CHECK_INTERVAL_NANOS) {
+        if (slept > 0 || loop.nowNanos() - tickedNanos >= tickNanos) {
             OutOfLine.run(this::tick);
+        }
+        if (loop.isDue()) {
+            OutOfLine.run(loop::runDue);
         }
         loop.submitAndFlush();
         applyWakeup.set(loop.reportedExecuted());
+
+        boolean isIdle = replica.isAtRest() && replica.leader() != 0 && loop.isIdle();
+        boolean isActive = loop.takeInput() || !isIdle;
+        if (isActive) {
+            deadlines.onActivity(Deadlines.POLL_NANOS);
+        }
+        sleptTicks = isActive ? 0 : ticksToSleep();
     }
 
     /**
@@ -162,30 +169,27 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
         if (due > ticksPerTurnMax) {
             meters.stalled(nowNanos - tickedNanos);
         }
-        if (due > 0) {
-            tickedNanos += due * tickNanos;
-            loop.pass(Math.min(due, ticksPerTurnMax), 1, nowNanos);
-            loop.probeLinks();
-            loop.campaignAtStart();
-        }
-        if (nowNanos - checkedNanos >= CHECK_INTERVAL_NANOS) {
-            checkedNanos = nowNanos;
-            checkTimeouts(nowNanos);
-        }
+        tickedNanos += due * tickNanos;
+        loop.pass(Math.min(due, ticksPerTurnMax), 1, nowNanos);
+        // A follower spreads its routine messages over the other followers. Every host leads some groups, however.
+        int spacing = isCatalog ? 1 : Math.max(1, replica.register().members().size() - 2);
+        reports.spaceReports(spacing);
+        loop.probeLinks(spacing);
+        loop.campaignAtStart();
     }
 
-    private void checkTimeouts(long nowNanos) {
-        loop.checkTimeouts(nowNanos);
-        seedCheck.checkTimeouts(replica.register().isMember(replica.self()), nowNanos);
-        seeds.checkTimeouts(members.isMissingSome(), nowNanos);
-        isolationDetector.checkTimeouts(loop.lastFrameNanos());
-        leaderPriority.requestIfDue(nowNanos);
-        disks.refreshReports();
-        slowdowns.update(nowNanos);
-        automaticMembership.checkTimeouts(nowNanos);
-        if (health != null) {
-            health.logIfDue(nowNanos);
+    /**
+     * Returns how many ticks of an idle member need no turn. A leader wakes for its next heartbeat. A follower wakes
+     * when it has missed one, which is long before its election timeout.
+     */
+    private long ticksToSleep() {
+        long nanos = SLEEP_NANOS_MAX;
+        if (!replica.isLeader()) {
+            nanos = Math.min(nanos, loop.lastHeartbeatNanos() + 2 * heartbeatTicks * tickNanos - tickedNanos);
+        } else if (!replica.register().isOnly(replica.self())) {
+            nanos = Math.min(nanos, Math.max(0, heartbeatTicks - loop.ticksSinceHeartbeat()) * tickNanos);
         }
+        return Math.max(0, (deadlines.wakeNanos(tickedNanos + nanos) - tickedNanos - 1) / tickNanos);
     }
 
     @Override

@@ -362,10 +362,7 @@ public final class NodeRuntime<C, R> {
      * @return the threads, not yet started, in the order in which they end
      */
     private List<Thread> threads(Transport.@Nullable Host host, Consumer<Throwable> failed) {
-        Job turns = host == null
-                ? loop
-                : new TransportThreadLoop(
-                        loop, assembly.mailbox(), host, settings.timing().tick().toNanos());
+        Job turns = host == null ? loop : new TransportThreadLoop(loop, assembly.mailbox(), host, time);
         return List.of(
                 thread("loop", turns, failed),
                 thread("storage", journal(), failed),

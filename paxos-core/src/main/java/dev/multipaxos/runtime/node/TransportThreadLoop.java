@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.node;
 
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.util.OutOfLine;
 import java.util.concurrent.CountDownLatch;
@@ -19,6 +20,9 @@ public final class TransportThreadLoop implements Job {
     public interface Loop extends Job {
         void turn();
 
+        /** {@return when a turn is due even without events, on the clock of the loop} */
+        long nextTickNanos();
+
         /** {@return whether the loop must not run another turn} */
         boolean isStopping();
     }
@@ -26,31 +30,36 @@ public final class TransportThreadLoop implements Job {
     /** The maximum time spent in turns before the transport gets to poll its connections. */
     private static final long BUSY_NANOS_MAX = 2_000_000;
 
+    /** A transport may count in milliseconds, and refuse an interval of zero. */
+    private static final long DELAY_NANOS_MIN = 1_000_000;
+
     /** The interval for checking whether the application has closed the transport. */
     private static final long POLL_SECONDS = 1;
 
     private final Loop loop;
     private final Mailbox<?> mailbox;
     private final Transport.Host host;
-    private final long tickNanos;
+    private final TimeSource time;
     private final Runnable turns = this::turn; // allocated once, not per turn
     private final Runnable resume = this::resume;
     private final AtomicBoolean due = new AtomicBoolean(); // a turn is scheduled
     private final CountDownLatch stopped = new CountDownLatch(1);
     private @Nullable Throwable thrown; // written before the latch is released
-    private long busyNanos; // owned by the transport's thread
+    // The following fields are owned by the transport's thread.
+    private long busyNanos;
+    private @Nullable Runnable cancelAlarm;
+    private long alarmNanos;
 
     /**
      * Creates the job. Turns begin with {@link #step}.
      *
      * @param host the transport's thread
-     * @param tickNanos the maximum interval between turns
      */
-    public TransportThreadLoop(Loop loop, Mailbox<?> mailbox, Transport.Host host, long tickNanos) {
+    public TransportThreadLoop(Loop loop, Mailbox<?> mailbox, Transport.Host host, TimeSource time) {
         this.loop = loop;
         this.mailbox = mailbox;
         this.host = host;
-        this.tickNanos = tickNanos;
+        this.time = time;
     }
 
     @Override
@@ -60,9 +69,8 @@ public final class TransportThreadLoop implements Job {
                 // codecs need this class loader, which every thread of the node has
                 Thread.currentThread().setContextClassLoader(loader));
         mailbox.wakeBy(this::scheduleTurn);
-        Runnable endTicks = host.repeat(turns, tickNanos);
+        scheduleTurn();
         awaitEnd();
-        endTicks.run();
         if (thrown instanceof Error error) {
             throw error;
         } else if (thrown instanceof Exception exception) {
@@ -111,6 +119,7 @@ public final class TransportThreadLoop implements Job {
         try {
             long startNanos = System.nanoTime();
             OutOfLine.run(loop::turn);
+            setAlarm();
             busyNanos += System.nanoTime() - startNanos;
             if (busyNanos > BUSY_NANOS_MAX) {
                 host.executeAfterIo(resume);
@@ -119,7 +128,34 @@ public final class TransportThreadLoop implements Job {
             thrown = failure;
         }
         if (thrown != null || loop.isStopping()) {
+            clearAlarm();
             stopped.countDown();
+        }
+    }
+
+    /** A transport offers only a periodic timer, so the timer is replaced whenever the time of the next turn changes. */
+    private void setAlarm() {
+        long nextNanos = loop.nextTickNanos();
+        if (cancelAlarm == null || nextNanos != alarmNanos) {
+            clearAlarm();
+            alarmNanos = nextNanos;
+            long delayNanos = Math.max(DELAY_NANOS_MIN, nextNanos - time.nanoTime());
+            cancelAlarm = host.repeat(() -> onAlarm(nextNanos - delayNanos / 2), delayNanos);
+        }
+    }
+
+    /** Ignores a call before the given time, because a transport may run a periodic task at once. */
+    private void onAlarm(long earliestNanos) {
+        if (time.nanoTime() - earliestNanos >= 0) {
+            clearAlarm();
+            turn();
+        }
+    }
+
+    private void clearAlarm() {
+        if (cancelAlarm != null) {
+            cancelAlarm.run();
+            cancelAlarm = null;
         }
     }
 

@@ -5,6 +5,7 @@ import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.Command;
@@ -70,7 +71,8 @@ public final class FeatureLevelUpgrade {
             ClusterFeatureLevels agreed,
             boolean usesEvents,
             Handshake handshake,
-            Supplier<Set<Integer>> connected) {
+            Supplier<Set<Integer>> connected,
+            Deadlines deadlines) {
         this.identity = identity;
         this.others = identity.otherInitialMembers();
         this.batchBytes = batchBytes;
@@ -79,6 +81,7 @@ public final class FeatureLevelUpgrade {
         this.usesEvents = usesEvents;
         this.handshake = handshake;
         this.connected = connected;
+        deadlines.whileActive(nowNanos -> due = true); // Peers may have announced new levels.
     }
 
     /** Handles a membership change. */
@@ -167,11 +170,6 @@ public final class FeatureLevelUpgrade {
     public void leaderChanged() {
         proposed = FeatureLevels.NONE;
         hasCaughtUp = false;
-        due = true;
-    }
-
-    /** Schedules a check, because peers may have announced new levels. Called periodically. */
-    public void scheduleCheck() {
         due = true;
     }
 

@@ -48,6 +48,7 @@ public final class FlowControl implements Driver.Network {
     private @Nullable SentSlots promise;
     private Ballot promiseBallot = Ballot.ZERO;
     private int responseTicks;
+    private int heartbeats;
     private @Nullable Heartbeat lastHeartbeat;
 
     /**
@@ -77,6 +78,7 @@ public final class FlowControl implements Driver.Network {
             sendChosen(to, reply);
         } else if (message instanceof Heartbeat heartbeat) {
             lastHeartbeat = heartbeat;
+            heartbeats++;
             outbox.offer(to, heartbeat);
         } else if (message instanceof TakeOver takeOver) {
             sendTakeOver(to, takeOver);
@@ -233,10 +235,15 @@ public final class FlowControl implements Driver.Network {
         }
     }
 
-    /** Forgets the members that have left the group, and advances the questions about slots. Called periodically. */
+    /** Forgets the members that have left the group, and advances the questions about slots. */
     public void maintain(Replica replica) {
         followers.removeIf(follower -> replica.register().isRemoved(follower.member()));
         followers.forEach(follower -> follower.values().requestProbe(links.nowNanos()));
+    }
+
+    /** {@return a count that changes whenever this member sends a heartbeat} */
+    public int heartbeats() {
+        return heartbeats;
     }
 
     private FollowerFlow follower(int member) {

@@ -159,14 +159,20 @@ final class LinkState {
         longPauseNanos = heartbeatNanos;
     }
 
-    /** {@return a probe that must be sent now, or null} Short probes are also sent periodically, for the estimate. */
+    /**
+     * {@return a probe that must be sent now, or null} Short probes are also sent periodically, for the estimate.
+     *
+     * @param spacing the number of election timeouts between two periodic probes
+     */
     @Nullable
-    Probe nextProbe(long nowNanos) {
+    Probe nextProbe(int spacing, long nowNanos) {
         if (!isConnected || !respondsToProbes) {
             return null;
         }
         long timeoutNanos = roundTrip.timeoutNanos();
-        long shortPauseNanos = shortFrames.isDue(nowNanos) ? Math.min(electionNanos, timeoutNanos) : electionNanos;
+        long shortPauseNanos = shortFrames.isDue(nowNanos)
+                ? Math.min(electionNanos, timeoutNanos)
+                : (awaitsFirstSample() ? 1 : spacing) * electionNanos;
         if (nowNanos - shortFrames.probedNanos > shortPauseNanos) {
             return probe(shortFrames, nowNanos);
         }

@@ -138,13 +138,18 @@ public final class PeerLinks {
     /**
      * Sends the probes that are due, and forgets the peers that have left the cluster. Called periodically by the
      * member that owns the connections.
+     *
+     * @param spacing gives the number of election timeouts between two periodic probes of a peer
      */
-    public void probe(Outbox outbox, Register members) {
+    public void probe(Outbox outbox, Register members, IntUnaryOperator spacing) {
         links.forEach((peer, link) -> {
             if (!link.isConnected() && members.isRemoved(peer)) {
                 links.remove(peer);
             }
-            for (Probe due = link.nextProbe(clock.nowNanos()); due != null; due = link.nextProbe(clock.nowNanos())) {
+            int factor = spacing.applyAsInt(peer);
+            for (Probe due = link.nextProbe(factor, clock.nowNanos());
+                    due != null;
+                    due = link.nextProbe(factor, clock.nowNanos())) {
                 outbox.send(peer, due);
             }
         });

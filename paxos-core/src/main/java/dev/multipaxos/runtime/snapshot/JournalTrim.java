@@ -121,7 +121,7 @@ public final class JournalTrim {
         return isSpaceLow;
     }
 
-    /** Trims the journal if the node's previous run ended before it had done so. Called every few ticks. */
+    /** Trims the journal if the node's previous run ended before it had done so. */
     void trimIfDue() {
         if (due) {
             due = false;

@@ -11,13 +11,10 @@ import dev.multipaxos.util.Backoff;
  */
 final class Repair {
 
-    /**
-     * The delay before a failed repair is retried, measured in calls of {@link #startIfDue}. The value corresponds to
-     * one second. The delay doubles with each failure.
-     */
-    private static final int PAUSE_CHECKS = 50;
+    /** The delay before a failed snapshot is retried. It doubles with each failure. */
+    private static final long PAUSE_NANOS = 1_000_000_000L;
 
-    private static final int PAUSE_CHECKS_MAX = 64 * PAUSE_CHECKS; // About a minute.
+    private static final long PAUSE_NANOS_MAX = 64 * PAUSE_NANOS;
 
     private final Applier apply;
     private final JournalTrim trim;
@@ -31,7 +28,7 @@ final class Repair {
     private volatile boolean isDamaged; // Whether this run has found a loss that no snapshot has replaced yet.
     private boolean running; // Whether the snapshot in progress is a repair.
     private long repairedSlot = -1; // The last executed slot when the last repair began; -1 if that repair failed.
-    private int pause; // The number of checks until the next attempt.
+    private long retryNanos; // After a failure, the time of the next attempt.
     private int failures; // The number of consecutive failed attempts.
 
     /**
@@ -82,8 +79,18 @@ final class Repair {
     }
 
     /** {@return whether the pause after a failure is not over} */
-    boolean isPaused() {
-        return pause > 0;
+    boolean isPaused(long nowNanos) {
+        return failures > 0 && nowNanos - retryNanos < 0;
+    }
+
+    /** {@return when the pause ends} */
+    long retryNanos() {
+        return retryNanos;
+    }
+
+    /** {@return whether a later {@link #startIfDue} may start an attempt} */
+    boolean isPending() {
+        return isDue() || isRetryDue;
     }
 
     /** {@return whether the state machine has yet to execute slots that the disk has lost} Any thread may call this. */
@@ -99,17 +106,13 @@ final class Repair {
     }
 
     /**
-     * Checks whether a repair or a retry is due. Called every few ticks.
+     * Checks whether a repair or a retry is due.
      *
      * @param taking whether a snapshot is in progress, for any reason
      * @return whether an attempt begins now, in which case the caller starts a snapshot
      */
-    boolean startIfDue(boolean taking) {
-        if (pause > 0) {
-            pause--;
-            return false;
-        }
-        if (taking || isRebuilding()) {
+    boolean startIfDue(boolean taking, long nowNanos) {
+        if (isPaused(nowNanos) || taking || isRebuilding()) {
             return false;
         } else if (!isDue() || apply.executedUpTo() < damagedSlot) {
             return isRetryDue;
@@ -138,7 +141,6 @@ final class Repair {
     void succeeded() {
         if (running || !due) {
             failures = 0;
-            pause = 0;
         }
         isDamaged &= due || !running || lostVotesUpTo > 0;
         isRetryDue = false;
@@ -151,12 +153,12 @@ final class Repair {
      *
      * @param isAutomatic whether the node takes snapshots by itself; if not, only a repair is retried
      */
-    void failed(boolean isAutomatic) {
+    void failed(boolean isAutomatic, long nowNanos) {
         repairedSlot = -1;
         due |= running;
         isRetryDue = running || isAutomatic;
-        if (running || (isAutomatic && pause == 0)) {
-            pause = (int) Backoff.delay(PAUSE_CHECKS, PAUSE_CHECKS_MAX, failures);
+        if (running || (isAutomatic && !isPaused(nowNanos))) {
+            retryNanos = nowNanos + Backoff.delay(PAUSE_NANOS, PAUSE_NANOS_MAX, failures);
             failures++;
         }
         running = false;

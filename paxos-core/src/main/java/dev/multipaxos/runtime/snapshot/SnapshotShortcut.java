@@ -4,6 +4,7 @@ import dev.multipaxos.Retention;
 import dev.multipaxos.core.Message.CatchUpReply;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.execution.Applier;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.HashSet;
 import java.util.Set;
@@ -54,7 +55,9 @@ public final class SnapshotShortcut {
     private @Nullable CatchUp current;
     private Set<Integer> offerers = Set.of(); // The members that have offered this empty member a snapshot.
 
-    public SnapshotShortcut(Applier apply, Snapshots snapshots, BiConsumer<Integer, ControlMessage> network) {
+    public SnapshotShortcut(
+            Applier apply, Snapshots snapshots, BiConsumer<Integer, ControlMessage> network, Deadlines deadlines) {
+        deadlines.whileActive(this::requestIfDue);
         this.apply = apply;
         this.snapshots = snapshots;
         this.network = network;
@@ -96,8 +99,8 @@ public final class SnapshotShortcut {
         return current;
     }
 
-    /** Asks for a snapshot if the missing log is long. Called periodically. */
-    public void requestIfDue(long nowNanos) {
+    /** Asks for a snapshot if the missing log is long. */
+    private void requestIfDue(long nowNanos) {
         if (!offerers.isEmpty() && apply.executedUpTo() > 0) {
             offerers = Set.of();
         }

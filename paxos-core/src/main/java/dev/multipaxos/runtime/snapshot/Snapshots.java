@@ -6,6 +6,7 @@ import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
 import dev.multipaxos.runtime.journal.JournalWriter;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.metadata.CursorLag;
 import dev.multipaxos.runtime.snapshot.OverdueTrim.Cause;
@@ -59,10 +60,15 @@ public final class Snapshots {
     /** A snapshot is due when the slots since the last one have taken this long to execute. */
     public static final long REPLAY_NANOS_MAX = 5_000_000_000L;
 
+    /** The interval for checking whether a transfer, which runs on another thread, still holds the journal. */
+    private static final long TRANSFER_CHECK_NANOS = 250_000_000;
+
     /** A snapshot that only shortens the replay waits until the replay takes this many times as long as a snapshot. */
     public static final int APPLY_PER_SNAPSHOT = 10;
 
     private final Retention retention;
+    private final Deadlines deadlines;
+    private final Deadlines.Timer timer;
     private final boolean isAutomatic; // Whether the process takes snapshots by itself.
     private final long restoreNanos;
     private final OverdueTrim overdue;
@@ -114,7 +120,10 @@ public final class Snapshots {
             SnapshotJob job,
             JournalWriter journal,
             JournalTrim trim,
-            Consumer<Consumer<NodeListener>> notifier) {
+            Consumer<Consumer<NodeListener>> notifier,
+            Deadlines deadlines) {
+        this.deadlines = deadlines;
+        this.timer = deadlines.whileActive(this::startIfDue);
         this.retention = retention;
         this.isAutomatic = trim.retention().snapshotEveryBytes() > 0;
         this.overdue = new OverdueTrim(trim.retention());
@@ -147,18 +156,17 @@ public final class Snapshots {
         encryption = status;
     }
 
-    /** Starts a snapshot if a snapshot is due. Called every few ticks. */
-    public void startIfDue() {
+    private void startIfDue(long nowNanos) {
         trim.trimIfDue();
         snapshotVerification.endIfLong(journal.position());
         settle();
-        if (repair.startIfDue(taking)) {
+        if (repair.startIfDue(taking, nowNanos)) {
             begin();
         }
         long every = retention.snapshotEveryBytes();
         boolean isLong = every > 0 && journal.position() - startPosition >= every;
         boolean isDue = isLong || isDueForSpace || apply.executedUpTo() >= dueAtSlot;
-        if (!taking && (isDue || storePoller.checkPollDue()) && !repair.isRebuilding()) {
+        if (!taking && (isDue || storePoller.checkPollDue(nowNanos)) && !repair.isRebuilding()) {
             isDueForSpace = false;
             dueAtSlot = apply.executedUpTo() >= dueAtSlot ? Long.MAX_VALUE : dueAtSlot;
             begin();
@@ -166,6 +174,14 @@ public final class Snapshots {
             shortenReplay();
         }
         checkTrim();
+        if (repair.isPaused(nowNanos)) {
+            timer.at(repair.retryNanos());
+        } else if (repair.isPending()) {
+            timer.poll();
+        }
+        if (storePoller.isPolling() && !taking) {
+            timer.at(storePoller.dueNanos());
+        }
     }
 
     /** {@return how long the slots since the last attempt took to execute} */
@@ -210,6 +226,7 @@ public final class Snapshots {
             overdue.delayedBy(whyUncovered(slot));
         } else if (slot >= trim.heldFrom()) {
             overdue.delayedBy(Cause.TRANSFER);
+            timer.at(deadlines.nowNanos() + TRANSFER_CHECK_NANOS);
         } else {
             overdue.met();
         }
@@ -378,7 +395,7 @@ public final class Snapshots {
      * @param again whether to take a snapshot even if no command was executed since the last snapshot
      */
     void want(boolean again) {
-        if (!taking && !repair.isRebuilding() && (again || !repair.isPaused())) {
+        if (!taking && !repair.isRebuilding() && (again || !repair.isPaused(deadlines.nowNanos()))) {
             snapshotVerification.end();
             wanted = true;
             if (again) {
@@ -420,6 +437,7 @@ public final class Snapshots {
      */
     public void onDiskSpace(boolean tight) {
         trim.onDiskSpace(tight);
+        timer.poll();
         isDueForSpace = tight && retention.snapshotEveryBytes() > 0 && !taking;
         if (tight) {
             snapshotVerification.endForLowSpace();
@@ -521,7 +539,7 @@ public final class Snapshots {
     /** Records that the state machine's own store covers the slots up to this one. */
     public void onStored(long slot) {
         snapshotVerification.stored(startPosition);
-        if (storePoller.onStored(slot, apply.executedUpTo(), startPosition, trim.isSpaceLow())) {
+        if (storePoller.onStored(slot, apply.executedUpTo(), startPosition, trim.isSpaceLow(), deadlines.nowNanos())) {
             trim.stored(slot, startPosition);
         }
         TransferJob.Copied unneeded = copied;
@@ -552,7 +570,7 @@ public final class Snapshots {
 
     /** Handles a failed attempt. {@link Repair} schedules the next one. */
     public void onFailed(long slot, Throwable why) {
-        repair.failed(isAutomatic);
+        repair.failed(isAutomatic, deadlines.nowNanos());
         if (repair.isRetryDue()) {
             overdue.failed(why);
         }
@@ -592,6 +610,7 @@ public final class Snapshots {
      * in progress, or if the node is still rebuilding state that its disk has lost.
      */
     public void onDue() {
+        deadlines.onActivity(Deadlines.POLL_NANOS);
         if (apply.isWitness()) {
             awaitedSlot = apply.executedUpTo();
             awaitsMemberSnapshot |= awaitedSlot > view.slot();
@@ -614,11 +633,6 @@ public final class Snapshots {
     /** {@return whether a snapshot is in progress, or this witness is waiting for the snapshot of a member} */
     public boolean isTaking() {
         return taking || awaitsMemberSnapshot;
-    }
-
-    /** {@return whether a later {@link #startIfDue} may start a repair, or repeat an attempt to free space} */
-    public boolean isRepairDue() {
-        return repair.isDue() || repair.isRetryDue() || (trim.isSpaceLow() && storePoller.isPolling());
     }
 
     /** Fails all waiting calls because the node is stopping. */

@@ -9,19 +9,24 @@ final class StorePoller {
     /** A smaller part of the journal is not worth another trim. */
     private static final long BYTES_MIN = 16 << 20;
 
-    private static final int CHECKS_PER_POLL = 16;
+    private static final long INTERVAL_NANOS = 320_000_000;
 
     private long storedSlot;
     private long awaitedSlot; // Polling continues until the store reports this slot.
     private long caughtUpPosition; // The journal position when the store had last caught up.
-    private int checks;
+    private long dueNanos;
     private boolean isPoll; // Whether the request in progress is a poll.
 
-    /** {@return whether the store should be asked now} Called every few ticks, unless a request is in progress. */
-    boolean checkPollDue() {
-        checks = isPolling() ? checks + 1 : 0;
-        isPoll = checks > 0 && checks % CHECKS_PER_POLL == 0;
+    /** {@return whether the store should be asked now} No request may be in progress. */
+    boolean checkPollDue(long nowNanos) {
+        isPoll = isPolling() && nowNanos - dueNanos >= 0;
+        dueNanos = isPoll ? nowNanos + INTERVAL_NANOS : dueNanos;
         return isPoll;
+    }
+
+    /** {@return when the next poll is due, if the store is being polled} */
+    long dueNanos() {
+        return dueNanos;
     }
 
     /** {@return whether the store is being polled} */
@@ -37,7 +42,7 @@ final class StorePoller {
      * @param isSpaceLow whether even a small part of the journal is worth a trim
      * @return false if a poll has found no progress, so that a trim would be a wasted fsync
      */
-    boolean onStored(long slot, long executed, long position, boolean isSpaceLow) {
+    boolean onStored(long slot, long executed, long position, boolean isSpaceLow, long nowNanos) {
         boolean isNew = !isPoll || slot > storedSlot;
         if (slot >= (isPoll ? awaitedSlot : executed)) {
             caughtUpPosition = position;
@@ -45,6 +50,7 @@ final class StorePoller {
             awaitedSlot = executed;
         }
         storedSlot = slot;
+        dueNanos = nowNanos + INTERVAL_NANOS;
         isPoll = false;
         return isNew;
     }

@@ -4,6 +4,7 @@ import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.runtime.config.NodeSettings;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.wire.BootstrapConfig;
@@ -41,6 +42,7 @@ public final class SeedCheck implements Participation {
     private final NodeIdentity identity;
     private final LongSupplier instanceId;
     private final List<String> seeds;
+    private final Deadlines.Timer timer;
     private final Set<String> awaited = ConcurrentHashMap.newKeySet();
     // maps each seed that belongs to another cluster to a description of the mismatch
     private final Map<String, String> foreign = new ConcurrentSkipListMap<>();
@@ -51,7 +53,13 @@ public final class SeedCheck implements Participation {
     private boolean hasRequested;
     private long requestedNanos;
 
-    public SeedCheck(NodeSettings<?, ?> settings, NodeIdentity identity, LongSupplier instanceId, Replica replica) {
+    public SeedCheck(
+            NodeSettings<?, ?> settings,
+            NodeIdentity identity,
+            LongSupplier instanceId,
+            Replica replica,
+            Deadlines deadlines) {
+        this.timer = deadlines.whileActive(nowNanos -> check(replica.register().isMember(replica.self()), nowNanos));
         JoinConfig joinConfig = settings.joinConfig();
         this.settings = settings;
         this.identity = identity;
@@ -95,7 +103,7 @@ public final class SeedCheck implements Participation {
      * @throws StorageRefused in two cases: the node is not a member and its seeds lead only to another cluster; or its
      *     directory is an old copy from the time when it was the only member
      */
-    public void checkTimeouts(boolean isMember, long nowNanos) {
+    private void check(boolean isMember, long nowNanos) {
         boolean isDue = !hasRequested || nowNanos - requestedNanos >= ROUND_NANOS;
         // Read the awaited set before the results. A response is evaluated before its seed is removed from the awaited
         // set. If the set is empty now, the results below are therefore complete.
@@ -123,6 +131,11 @@ public final class SeedCheck implements Participation {
                     sendRequest(seed);
                 }
             }
+        }
+        if (pending || !isComplete || !awaited.isEmpty()) {
+            timer.poll();
+        } else if (!confirmed && !isMember && mayStop()) {
+            timer.at(isDue ? nowNanos + Deadlines.POLL_NANOS : requestedNanos + ROUND_NANOS);
         }
     }
 

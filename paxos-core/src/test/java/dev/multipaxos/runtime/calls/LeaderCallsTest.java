@@ -8,7 +8,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
-import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.loop.SteppedLoop;
 import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.peer.ControlMessage;
 import dev.multipaxos.wire.peer.ControlMessage.ServiceRequest;
@@ -35,7 +35,6 @@ class LeaderCallsTest {
     private final List<Bytes> served = new ArrayList<>();
     private final RequestBudget budget = new RequestBudget(1, 100);
     private final Mailbox<CallEvents> mailbox = new Mailbox<>(1 << 20);
-    private long nowNanos;
 
     private final ServiceRequestHandler.Peers peers = new ServiceRequestHandler.Peers() {
         @Override
@@ -50,36 +49,24 @@ class LeaderCallsTest {
         }
     };
 
-    private final TimeSource time = new TimeSource() {
-        @Override
-        public long nanoTime() {
-            return nowNanos;
-        }
-
-        @Override
-        public long currentTimeMillis() {
-            return 0;
-        }
-    };
-
+    private final SteppedLoop loop = new SteppedLoop();
     private final ServiceRequestHandler requests = new ServiceRequestHandler(
             new ServiceRequestHandler.Parts(
                     peers, mailbox, budget, applyTasks::add, (request, requester) -> served.add(request), () -> 100),
+            loop.deadlines(),
             DEADLINE_NANOS);
-    private final LeaderCalls calls = new LeaderCalls(1, peers, requests, mailbox, time, FIRST_ID - 1);
+    private final LeaderCalls calls =
+            new LeaderCalls(1, peers, requests, mailbox, loop, loop.deadlines(), FIRST_ID - 1);
 
     private CompletableFuture<String> call() {
         assertThat(budget.enter(1, PAYLOAD.length())).isTrue();
-        LeaderCall<String> call = new LeaderCall<>(budget, PAYLOAD, Codec.utf8(), nowNanos + DEADLINE_NANOS);
+        LeaderCall<String> call = new LeaderCall<>(budget, PAYLOAD, Codec.utf8(), loop.nanoTime() + DEADLINE_NANOS);
         calls.add(call);
         return call.future();
     }
 
     private void pass(long nanos) {
-        nowNanos += nanos;
-        calls.checkTimeouts(nowNanos);
-        calls.retry(nowNanos);
-        requests.checkTimeouts(nowNanos);
+        loop.pass(nanos);
     }
 
     private void respond(int from, Status status) {
@@ -167,8 +154,8 @@ class LeaderCallsTest {
 
     @Test
     void the_requests_of_members_count_against_the_pending_request_limit_until_they_expire() {
-        requests.onRequest(2, new ServiceRequest(7, PAYLOAD), nowNanos);
-        requests.onRequest(3, new ServiceRequest(8, PAYLOAD), nowNanos);
+        requests.onRequest(2, new ServiceRequest(7, PAYLOAD), loop.nanoTime());
+        requests.onRequest(3, new ServiceRequest(8, PAYLOAD), loop.nanoTime());
         assertThat(sent).containsExactly(new ServiceResponse(8, Status.OVERLOADED, Bytes.EMPTY));
         assertThat(applyTasks).hasSize(1);
 

@@ -6,6 +6,7 @@ import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.ExecutedHistory;
 import dev.multipaxos.runtime.execution.IntervalDigest;
+import dev.multipaxos.runtime.loop.SteppedLoop;
 import dev.multipaxos.wire.HistoryDigest;
 import dev.multipaxos.wire.peer.ControlMessage.ReplicaDigest;
 import java.util.ArrayList;
@@ -28,7 +29,7 @@ class DivergenceDetectorTest {
     private final List<ReplicaDigest> sentDigests = new ArrayList<>();
     private final List<StorageRefused> stops = new ArrayList<>();
     private final List<String> reports = new ArrayList<>();
-    private long nowNanos = -HOUR;
+    private final SteppedLoop loop = new SteppedLoop(-HOUR);
 
     private final DivergenceDetector.Context context = new DivergenceDetector.Context() {
         @Override
@@ -73,7 +74,7 @@ class DivergenceDetectorTest {
     };
 
     private DivergenceDetector divergenceDetector = new DivergenceDetector(
-            1, new BuildFingerprint(PROGRAM, true), TIMEOUT_NANOS, new ExecutedHistory(), context);
+            1, new BuildFingerprint(PROGRAM, true), TIMEOUT_NANOS, new ExecutedHistory(), context, loop.deadlines());
 
     private static IntervalDigest interval(long upTo, long answers) {
         return new IntervalDigest(
@@ -81,7 +82,7 @@ class DivergenceDetectorTest {
     }
 
     private void own(long upTo, long answers) {
-        divergenceDetector.onInterval(interval(upTo, answers), nowNanos);
+        divergenceDetector.onInterval(interval(upTo, answers), loop.nanoTime());
     }
 
     private void other(int node, long upTo, long answers) {
@@ -89,7 +90,7 @@ class DivergenceDetectorTest {
     }
 
     private void other(int node, long upTo, long answers, long program) {
-        divergenceDetector.onDigest(node, interval(upTo, answers).digest(program), nowNanos);
+        divergenceDetector.onDigest(node, interval(upTo, answers).digest(program), loop.nanoTime());
     }
 
     private void agree() {
@@ -100,8 +101,8 @@ class DivergenceDetectorTest {
     }
 
     private void pass(long nanos) {
-        nowNanos += nanos;
-        divergenceDetector.checkTimeouts(nowNanos);
+        loop.passActively(0);
+        loop.pass(nanos);
     }
 
     @Test
@@ -204,7 +205,12 @@ class DivergenceDetectorTest {
             other(node, 10, 7);
         }
         divergenceDetector = new DivergenceDetector(
-                1, new BuildFingerprint(PROGRAM, false), TIMEOUT_NANOS, new ExecutedHistory(), context);
+                1,
+                new BuildFingerprint(PROGRAM, false),
+                TIMEOUT_NANOS,
+                new ExecutedHistory(),
+                context,
+                loop.deadlines());
         agree();
         own(20, 6);
         for (int node = 2; node <= 4; node++) {
@@ -264,7 +270,7 @@ class DivergenceDetectorTest {
         divergenceDetector.onDigest(
                 4,
                 new ReplicaDigest(10, PROGRAM, 9, 7, Bytes.EMPTY, OptionalLong.empty(), HistoryDigest.NONE, false),
-                nowNanos);
+                loop.nanoTime());
         assertThat(reports.get(0))
                 .contains("members differ in the results of slots 1 to 10")
                 .contains("The first differing result is that of one of the commands in slots 1 to 10");
@@ -274,9 +280,9 @@ class DivergenceDetectorTest {
     void diverged_states_are_detected_even_if_the_results_are_equal() {
         for (long upTo = 10; upTo <= 20; upTo += 10) {
             for (int node = 2; node <= 4; node++) {
-                divergenceDetector.onDigest(node, withState(upTo, 10).digest(PROGRAM), nowNanos);
+                divergenceDetector.onDigest(node, withState(upTo, 10).digest(PROGRAM), loop.nanoTime());
             }
-            divergenceDetector.onInterval(withState(upTo, upTo), nowNanos);
+            divergenceDetector.onInterval(withState(upTo, upTo), loop.nanoTime());
         }
         assertThat(stops).hasSize(1);
         assertThat(stops.get(0))

@@ -8,6 +8,7 @@ import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
+import dev.multipaxos.runtime.loop.SteppedLoop;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfig.InitialMember;
 import dev.multipaxos.wire.BootstrapConfigCodec;
@@ -37,6 +38,8 @@ class FeatureLevelUpgradeTest {
     private final ClusterFeatureLevels agreed =
             new ClusterFeatureLevels(1, new FeatureLevels(1, 9, 64 << 20, 128 << 20));
 
+    private final SteppedLoop loop = new SteppedLoop();
+
     private static NodeIdentity identity(int node, long life, FeatureLevels levels) {
         return NodeIdentity.of(node, FOUNDING, BootstrapConfigCodec.encode(FOUNDING), node, life, life)
                 .reading(levels);
@@ -44,7 +47,14 @@ class FeatureLevelUpgradeTest {
 
     private FeatureLevelUpgrade featureLevelUpgrade(FeatureLevels own) {
         return new FeatureLevelUpgrade(
-                identity(1, 1, own), 64 << 10, 260 << 10, agreed, usesEvents, handshake, () -> Set.copyOf(connected));
+                identity(1, 1, own),
+                64 << 10,
+                260 << 10,
+                agreed,
+                usesEvents,
+                handshake,
+                () -> Set.copyOf(connected),
+                loop.deadlines());
     }
 
     private void connectPeer(int node, long life, FeatureLevels levels) {
@@ -53,8 +63,8 @@ class FeatureLevelUpgradeTest {
         connected.add(node);
     }
 
-    private static FeatureLevels next(FeatureLevelUpgrade featureLevelUpgrade) {
-        featureLevelUpgrade.scheduleCheck();
+    private FeatureLevels next(FeatureLevelUpgrade featureLevelUpgrade) {
+        loop.passActively(0);
         FeatureLevels raised = FeatureLevels.raisedBy(featureLevelUpgrade.next());
         return raised == null ? FeatureLevels.NONE : raised;
     }
@@ -134,9 +144,9 @@ class FeatureLevelUpgradeTest {
         ClusterFeatureLevels known = new ClusterFeatureLevels(1, new FeatureLevels(FeatureLevels.KNOWN, 9, 0, 0));
         FeatureLevels own = new FeatureLevels(FeatureLevels.KNOWN, 3, 0, 0);
         FeatureLevelUpgrade idle = new FeatureLevelUpgrade(
-                identity(1, 1, own), 1, 1, known, false, handshake, () -> Set.copyOf(connected));
-        FeatureLevelUpgrade featureLevelUpgrade =
-                new FeatureLevelUpgrade(identity(1, 1, own), 1, 1, known, true, handshake, () -> Set.copyOf(connected));
+                identity(1, 1, own), 1, 1, known, false, handshake, () -> Set.copyOf(connected), loop.deadlines());
+        FeatureLevelUpgrade featureLevelUpgrade = new FeatureLevelUpgrade(
+                identity(1, 1, own), 1, 1, known, true, handshake, () -> Set.copyOf(connected), loop.deadlines());
         connectPeer(2, 1, own);
         connectPeer(3, 1, new FeatureLevels(FeatureLevels.EVENTS.level() - 1, 2, 0, 0));
         FeatureLevelUpgrade sameVersion = new FeatureLevelUpgrade(
@@ -146,7 +156,8 @@ class FeatureLevelUpgradeTest {
                 known,
                 true,
                 handshake,
-                () -> connected);
+                () -> connected,
+                loop.deadlines());
         assertThat(next(sameVersion))
                 .as("the library on node 3 does not support timers")
                 .isEqualTo(new FeatureLevels(1, 2, 0, 0));
@@ -166,8 +177,10 @@ class FeatureLevelUpgradeTest {
         ClusterFeatureLevels known = new ClusterFeatureLevels(1, FeatureLevels.SERVICES);
         known.raise("The test", FeatureLevels.EVENTS);
         NodeIdentity own = identity(1, 1, FeatureLevels.SERVICES);
-        FeatureLevelUpgrade idle = new FeatureLevelUpgrade(own, 1, 1, known, true, handshake, () -> connected);
-        FeatureLevelUpgrade serving = new FeatureLevelUpgrade(own, 1, 1, known, false, handshake, () -> connected);
+        FeatureLevelUpgrade idle =
+                new FeatureLevelUpgrade(own, 1, 1, known, true, handshake, () -> connected, loop.deadlines());
+        FeatureLevelUpgrade serving =
+                new FeatureLevelUpgrade(own, 1, 1, known, false, handshake, () -> connected, loop.deadlines());
         serving.wantServices();
         connectPeer(2, 1, FeatureLevels.SERVICES);
         assertThat(next(serving)).as("node 3 is offline").isEqualTo(FeatureLevels.NONE);

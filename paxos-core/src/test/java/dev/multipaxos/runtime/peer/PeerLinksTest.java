@@ -31,7 +31,7 @@ class PeerLinksTest {
             if (!sent.isInTransit(slot, now)) {
                 return true;
             }
-            for (Probe probe = link.nextProbe(now); probe != null; probe = link.nextProbe(now)) {
+            for (Probe probe = link.nextProbe(1, now); probe != null; probe = link.nextProbe(1, now)) {
                 if (probe.isLong() ? answersLong : answersShort) {
                     link.onResponse(new Probe(probe.sentNanos(), probe.isLong(), true, write), now + 1);
                 } else {

@@ -174,11 +174,11 @@ class OwnSnapshotsTest {
     void a_corrupt_journal_is_repaired_by_a_snapshot_even_if_no_slot_was_executed_since_the_last() throws Exception {
         InitialSnapshotState initialSnapshotState = new InitialSnapshotState(new Snapshots.View(5, 77), 0, 5, 5, 0, 0);
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, initialSnapshotState);
-        assertThat(node.snapshots().isRepairDue()).isTrue();
         node.sweep();
         assertThat(node.taken).containsExactly(5L);
         assertThat(node.trims).as("no corrupt record is kept").containsExactly(new Trim(5, 0));
-        assertThat(node.snapshots().isRepairDue()).isFalse();
+        node.sweep();
+        assertThat(node.loop.deadlines().nanosUntilDue(0)).isEqualTo(Long.MAX_VALUE);
     }
 
     @Test
@@ -233,9 +233,11 @@ class OwnSnapshotsTest {
         SnapshottingNode node =
                 new SnapshottingNode(store, RETENTION, new InitialSnapshotState(Snapshots.View.NONE, 0, 0, 0, 7, 0));
         node.snapshots().onInstalled(new Snapshots.View(6, 77));
-        assertThat(node.snapshots().isRepairDue()).isTrue();
+        node.check();
+        assertThat(node.loop.deadlines().isPolling()).isTrue();
         node.snapshots().onInstalled(new Snapshots.View(7, 77));
-        assertThat(node.snapshots().isRepairDue()).isFalse();
+        node.check();
+        assertThat(node.loop.deadlines().isPolling()).isFalse();
     }
 
     /** A durable state machine whose store is durable up to slot 3. */

@@ -180,7 +180,7 @@ class SnapshotBackoffTest {
             node.sweep();
             store.full = false;
             for (int sweeps = 50 * factor(failures, 64); sweeps > 0; sweeps--) {
-                node.snapshots().startIfDue();
+                node.check();
             }
             node.work();
             assertThat(node.taken).as("after %d failures", failures).isEmpty();

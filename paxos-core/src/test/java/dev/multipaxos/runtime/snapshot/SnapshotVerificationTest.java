@@ -233,7 +233,7 @@ class SnapshotVerificationTest {
         node.snapshotAt(5);
         FutureTask<Boolean> settling = waitingStep(node.job);
         node.snapshots().onDiskSpace(true);
-        node.snapshots().startIfDue();
+        node.check();
         assertThat(settling.get()).isTrue();
         assertThat(store.onTrial(1)).isNull();
 

@@ -28,9 +28,11 @@ import dev.multipaxos.runtime.journal.JournalHost;
 import dev.multipaxos.runtime.journal.JournalJob;
 import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.runtime.journal.JournalWriter;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.runtime.loop.SteppedLoop;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.session.SessionRules;
@@ -104,6 +106,7 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
     final SnapshotJob job;
     long needed = Long.MAX_VALUE; // The lowest slot that a snapshot receiver will need after its snapshot.
 
+    final SteppedLoop loop = new SteppedLoop();
     Duration slotTime = Duration.ZERO;
     Duration captureTime = Duration.ZERO;
     boolean isWriteStuck;
@@ -163,7 +166,15 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
         JournalTrim trim = new JournalTrim(
                 1, retention, initialSnapshotState, journal, this::lowestNeeded, covered::add, slot -> {});
         snapshots = new Snapshots(
-                1, retention, initialSnapshotState, apply, job, writer, trim, event -> event.accept(listener));
+                1,
+                retention,
+                initialSnapshotState,
+                apply,
+                job,
+                writer,
+                trim,
+                event -> event.accept(listener),
+                loop.deadlines());
     }
 
     /** {@return the initial state of a node that started from a snapshot and read it completely} */
@@ -219,8 +230,14 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
     }
 
     void sweep() throws StorageException {
-        snapshots.startIfDue();
+        check();
         work();
+    }
+
+    /** Lets one interval of polling pass in an active group, without running the other threads. */
+    void check() {
+        loop.passActively(0);
+        loop.skip(Deadlines.POLL_NANOS);
     }
 
     /** Requests a snapshot as the application would, without running any task yet. */

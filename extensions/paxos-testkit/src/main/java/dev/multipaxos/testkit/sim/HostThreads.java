@@ -33,6 +33,7 @@ final class HostThreads {
     private final int incarnation;
     private final Map<String, Worker> workers = new LinkedHashMap<>();
     private final Worker loop;
+    private final DeadlineCheck deadlineCheck;
     private boolean isSyncing;
     private long idleAt;
 
@@ -40,6 +41,7 @@ final class HostThreads {
         this.world = world;
         this.host = host;
         this.runtime = runtime;
+        this.deadlineCheck = new DeadlineCheck(world.timing.heartbeatTicks());
         this.incarnation = host.incarnationNumber();
         loop = new Worker(
                 Event.Kind.TURN,
@@ -80,6 +82,12 @@ final class HostThreads {
         world.at(world.now() + micros, Event.Kind.TICK, host, incarnation, 0, () -> {
             host.checkOpenedGroups();
             host.checkNoneHasQuit();
+            String late = deadlineCheck.findLateGroup(runtime);
+            world.witness.check(
+                    late == null,
+                    "deadlines: host %d does not run a due task of group \"%s\"",
+                    host.id,
+                    String.valueOf(late));
             tick();
         });
     }

@@ -22,7 +22,7 @@ final class LeakCheckExclusions {
             core.ReadBarrier lastRound
             core.Members *
             core.Recovery complete covered reportedSlots top unknown
-            runtime.group.EventLoop reportedExecuted
+            runtime.group.EventLoop reportedExecuted ticksSinceHeartbeat
             runtime.loop.ApplyStallDetector executed
             runtime.leadership.Leadership chosenAtElection
             runtime.execution.Applier executed installed readsUpTo
@@ -57,7 +57,7 @@ final class LeakCheckExclusions {
             runtime.leadership.ApplyGauge *
             runtime.leadership.ApplyTimer *
             runtime.leadership.DistanceTracker *
-            runtime.leadership.FitnessReports received
+            runtime.leadership.FitnessReports followerPeriods periods received
             runtime.leadership.LagTracker marks
             runtime.leadership.LeaderFitness offeredTo windows
             runtime.leadership.LinkDrain links drainedPeers
@@ -85,7 +85,7 @@ final class LeakCheckExclusions {
             storage.verify.SnapshotScrub *
             storage.io.ReadBuffer *
             # flow control, which keeps a fixed amount of state for each peer
-            runtime.peer.FlowControl followers lastHeartbeat responseTicks
+            runtime.peer.FlowControl followers heartbeats lastHeartbeat responseTicks
             runtime.peer.FollowerFlow responseBytes sameResponses
             runtime.peer.LinkState interruptions
             runtime.peer.PeerLinks links
@@ -102,11 +102,14 @@ final class LeakCheckExclusions {
             runtime.execution.Execution appliedCommands
             runtime.loop.RequestBudget refusals rejected
             # failures since the last success
-            runtime.snapshot.Repair failures pause
+            runtime.snapshot.Repair failures
             runtime.snapshot.SnapshotReceiver failures
             runtime.snapshot.SnapshotRetry failures
             transport.netty.server.PeerLink failures turn workingTurn
-            # clocks and countdowns
+            # clocks and countdowns. No component may keep polling.
+            runtime.loop.Deadlines activeTasks lastNumber pending
+            runtime.loop.Deadlines$Timer number
+            runtime.node.NodeLoop sleptTicks
             core.Compaction countdown
             core.Election *
             core.Fetch *

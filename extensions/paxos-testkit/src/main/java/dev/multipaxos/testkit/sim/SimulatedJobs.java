@@ -1,5 +1,7 @@
 package dev.multipaxos.testkit.sim;
 
+import static dev.multipaxos.testkit.sim.Checks.check;
+
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.node.SteppedNode;
@@ -11,6 +13,7 @@ import java.util.SplittableRandom;
  */
 final class SimulatedJobs {
 
+    private static final long LATE_NANOS_MAX = 120_000_000; // a lazy timer may wait for the end of a sleep
     private static final int IDLE_TICKS = 50;
     // the mean interval between an operator's requests for a snapshot
     private static final int SNAPSHOT_REQUEST_TICKS = 1_000;
@@ -84,18 +87,20 @@ final class SimulatedJobs {
         simulation.at(simulation.now() + micros, kind, owner, incarnation, 0, action);
     }
 
+    /** Plans an event for each tick, because the input of an idle node may end its sleep at any time. */
     private void planTick() {
+        long nanos = node.nextTickNanos() - owner.clock().nanoTime();
+        long tickNanos = Swarm.TICK_MICROS * 1_000L;
         after(
-                Math.max(
-                        1,
-                        owner.clock()
-                                .micros(node.nextTickNanos() - owner.clock().nanoTime())),
+                Math.max(1, owner.clock().micros(nanos - Math.max(0, nanos - tickNanos / 2) / tickNanos * tickNanos)),
                 Event.Kind.TICK,
                 this::tick);
     }
 
     private void tick() {
-        turn();
+        if (node.nextTickNanos() - owner.clock().nanoTime() < Swarm.TICK_MICROS * 500L) {
+            turn();
+        }
         if (hasEnded()) {
             return;
         }
@@ -134,10 +139,19 @@ final class SimulatedJobs {
             return;
         }
         owner.turned(node);
+        checkDeadlines();
         write();
         serveCatchUp();
         execute();
         transfer();
+    }
+
+    /** Checks that a turn has run the tasks that were due, and that the next turn is not planned long after one. */
+    private void checkDeadlines() {
+        long lateNanos = -node.group().assembly().deadlines().nanosUntilDue(node.nextTickNanos());
+        check(
+                lateNanos <= LATE_NANOS_MAX,
+                () -> "deadlines: " + owner + " plans its next turn " + lateNanos / 1_000_000 + " ms after a deadline");
     }
 
     /** Starts a write. Only one fsync runs at a time, and records that arrive meanwhile wait for the next fsync. */

@@ -163,7 +163,7 @@ public final class EventLoops implements AutoCloseable {
 
             @Override
             public Runnable repeat(Runnable task, long everyNanos) {
-                Future<?> runs = first.scheduleAtFixedRate(task, 0, everyNanos, TimeUnit.NANOSECONDS);
+                Future<?> runs = first.scheduleAtFixedRate(task, everyNanos, everyNanos, TimeUnit.NANOSECONDS);
                 return () -> runs.cancel(false);
             }
 

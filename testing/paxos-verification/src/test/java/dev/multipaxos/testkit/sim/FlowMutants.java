@@ -125,11 +125,11 @@ final class FlowMutants {
                                 """)
                         .foundBy(HEALTH),
                 Mutant.runtime(
-                                "node/NodeLoop",
+                                "monitoring/HealthLog",
                                 "HEALTH_LOG_NEEDS_LOOP",
                                 "only the event loop writes the health log, so a disk that blocks it is not logged",
-                                "loop.runWhileBlocked(health::logIfDue);",
-                                "")
+                                ".expiryTimer(",
+                                ".timer(")
                         .foundBy("testkit.HungDisksTest.the_journal_thread_logs_a_hung_disk_in_place_of_the_loop"));
     }
 

@@ -91,17 +91,16 @@ final class SlotPathMutants {
                                 "return true;")
                         .foundBy(TEST + "a_lost_proposal_is_resent"),
                 Mutant.runtime(
-                                "host/RunningGroup",
-                                "STEADY_GROUP_MISSES_DEADLINE",
+                                "group/CommandTimer", "STEADY_GROUP_MISSES_DEADLINE",
                                 "a command of a group on the fast path does not fail when its deadline passes",
-                                "long deadlineNanos = node.nanosToDeadline(now);",
-                                "long deadlineNanos = Long.MAX_VALUE;")
+                                "proposals.isIdle() ? Long.MAX_VALUE : proposals.nanosToDeadline(nowNanos)",
+                                "Long.MAX_VALUE")
                         .foundBy(TEST + "a_command_of_a_steady_group_fails_at_its_deadline"),
                 Mutant.runtime(
                                 "host/RunningGroup",
                                 "TRANSFER_WAITS_FOR_CALM",
                                 "a leadership transfer makes no progress while its group is busy",
-                                "if (node.transfersLeadership())",
+                                "if (replica.isHandingOver())",
                                 "if (false)")
                         .foundBy(TEST + "leadership_is_transferred_while_the_window_is_full"));
     }
