@@ -27,7 +27,7 @@ public interface CallEvents {
     /** {@return the tracker of pending proposals, which must be notified when this node's session is opened or lost} */
     PendingProposals proposals();
 
-    /** {@return the tracker of the state machine's requests to the leader} */
+    /** {@return the sender of the services' requests to the leader} */
     LeaderCalls leaderCalls();
 
     /** Handles commands whose validation has finished. */

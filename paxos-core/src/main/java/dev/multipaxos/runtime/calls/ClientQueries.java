@@ -8,7 +8,6 @@ import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.EncodedService;
 import dev.multipaxos.runtime.execution.Execution;
-import dev.multipaxos.runtime.execution.ReadTask;
 import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.execution.Watches;
 import dev.multipaxos.runtime.loop.LoopEvent;
@@ -19,21 +18,12 @@ import dev.multipaxos.runtime.store.QueryRunner;
 import dev.multipaxos.spi.Authorizer.Action;
 import dev.multipaxos.spi.Caller;
 import dev.multipaxos.wire.Digest;
-import dev.multipaxos.wire.ErrorCode;
-import dev.multipaxos.wire.RefusalTexts;
+import dev.multipaxos.wire.ServiceId;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ClientMessage.Status;
-import dev.multipaxos.wire.client.FeedRequest;
-import dev.multipaxos.wire.client.FeedResponse;
-import dev.multipaxos.wire.client.ReadTerms;
-import dev.multipaxos.wire.locks.LockCall;
-import dev.multipaxos.wire.locks.LockResponse;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
 import java.util.function.LongPredicate;
@@ -50,11 +40,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClientQueries {
 
-    private static final int TEXT_CHARS_MAX = 500;
-
-    /** The interval between reports that a query is still running. */
-    private static final long RUNNING_NANOS = 100_000_000;
-
     /**
      * The interval at which a client repeats a watch query (a query that waits for its result to change). The
      * repetition lets the client notice if this member is partitioned from the cluster.
@@ -67,7 +52,7 @@ final class ClientQueries {
      */
     private static final long LEADERLESS_WATCH_NANOS = 1_000_000_000L;
 
-    /** Watch queries have a separate budget. Its size is {@code Limits.pendingBytes} divided by this number. */
+    /** Watches, and the requests of some services, have a separate budget. Its size is {@code Limits.pendingBytes} divided by this number. */
     private static final int WATCHING_SHARE = 16;
 
     /**
@@ -77,7 +62,7 @@ final class ClientQueries {
      */
     record Source(long connection, Caller caller, CompletableFuture<Void> disconnected) {}
 
-    private final int responseBytesMax;
+    private final ClientRequest.Replies replies;
     private final long deadlineNanos;
     private final Supplier<Map<Integer, String>> members;
     private final Execution<?, ?> execution;
@@ -89,15 +74,15 @@ final class ClientQueries {
     private final RequestBudget watching;
     private final IntSupplier knownLeader;
     private final LongPredicate isBehindPeers;
-    private @Nullable BiFunction<FeedRequest, Long, CompletableFuture<FeedResponse>> feed;
-    private @Nullable BiFunction<LockCall, Long, CompletableFuture<LockResponse>> locks;
+    private final GroupServices services;
 
     ClientQueries(
             GroupConfig<?, ?> settings,
             Supplier<Map<Integer, String>> members,
             int responseBytesMax,
             ClientService.Parts parts) {
-        this.responseBytesMax = responseBytesMax;
+        this.replies = new ClientRequest.Replies(parts.mailbox(), parts.outbox(), responseBytesMax);
+        this.services = parts.services();
         this.deadlineNanos = settings.timing().callDeadline().toNanos();
         this.members = members;
         this.execution = parts.execution();
@@ -123,82 +108,78 @@ final class ClientQueries {
             outbox.sendToClient(connection, new ClientMessage.NotLeader(query.id(), leader, members.get()));
             return;
         }
+        if (!query.service().equals(ServiceId.STATE_MACHINE)) {
+            addServiceRequest(from, query, nowNanos);
+            return;
+        }
         boolean watches = query.known() != 0;
-        // Watches and locks do not use the budget of commands.
-        boolean isLock = query.isFeed() && LockCall.of(query.query()) != null;
-        RequestBudget taken = watches || isLock ? watching : requestBudget;
-        if (taken.enter(1, query.query().length(), query.isFeed())) {
+        RequestBudget taken = watches ? watching : requestBudget;
+        if (enter(from, query, taken, false)) {
             long timeoutNanos = watches ? Math.min(deadlineNanos, WATCH_NANOS) : deadlineNanos;
-            ClientQuery read = new ClientQuery(from, query, taken, nowNanos + timeoutNanos);
-            read.reportedNanos = nowNanos;
+            ClientQuery read = new ClientQuery(from, query, taken, nowNanos, timeoutNanos);
             reads.add(query.terms().guarantee(), read);
-        } else {
-            outbox.sendToClient(connection, new ClientMessage.QueryResult(query.id(), Status.OVERLOADED, Bytes.EMPTY));
         }
     }
 
-    /** Abandons the queries of a disconnected client. */
+    private void addServiceRequest(Source from, ClientMessage.Query query, long nowNanos) {
+        GroupService.Request request;
+        try {
+            request = services.get(query.service()).decode(query.query());
+        } catch (WireException e) {
+            Bytes why = ClientRequest.clipped(String.valueOf(e.getMessage()));
+            outbox.sendToClient(from.connection(), new ClientMessage.QueryResult(query.id(), Status.QUERY_FAILED, why));
+            return;
+        }
+        RequestBudget taken = request.countsAsCall() ? requestBudget : watching;
+        if (enter(from, query, taken, true)) {
+            reads.add(
+                    query.terms().guarantee(),
+                    new ClientServiceRequest(
+                            replies, from, query, taken, request, apply::shownUpTo, nowNanos, deadlineNanos));
+        }
+    }
+
+    /** Counts a request against a budget, or else responds that the member is overloaded and returns false. */
+    private boolean enter(Source from, ClientMessage.Query query, RequestBudget budget, boolean usesReserve) {
+        boolean hasEntered = budget.enter(1, query.query().length(), usesReserve);
+        if (!hasEntered) {
+            outbox.sendToClient(
+                    from.connection(), new ClientMessage.QueryResult(query.id(), Status.OVERLOADED, Bytes.EMPTY));
+        }
+        return hasEntered;
+    }
+
+    /** Abandons the requests of a disconnected client. */
     void forget(long connection) {
-        reads.giveUp(read -> read instanceof ClientQuery query && query.connection == connection);
-    }
-
-    void setFeed(BiFunction<FeedRequest, Long, CompletableFuture<FeedResponse>> by) {
-        feed = by;
-    }
-
-    void setLocks(BiFunction<LockCall, Long, CompletableFuture<LockResponse>> by) {
-        locks = by;
-    }
-
-    /** Truncates an error text, so that text from the application cannot overflow a frame. */
-    static Bytes clipped(String text) {
-        return Bytes.utf8(text.length() <= TEXT_CHARS_MAX ? text : text.substring(0, TEXT_CHARS_MAX));
+        reads.giveUp(read -> read instanceof ClientRequest request && request.from.connection() == connection);
     }
 
     /** A pending query. */
-    private final class ClientQuery implements ReadTask, Watches.WatchedQuery, EncodedService.Requester {
-        private final long connection;
-        private final Caller caller;
-        private final CompletableFuture<Void> disconnected;
-        private final long id;
-        private final RequestBudget taken;
-        private final int bytes;
-        private final ReadTerms terms;
+    private final class ClientQuery extends ClientRequest implements Watches.WatchedQuery, EncodedService.Requester {
         private final long known;
-        private final boolean isFeed;
         private final long deadline;
-        private final AtomicBoolean done = new AtomicBoolean();
         private volatile @Nullable Bytes query; // null once completed
         private @Nullable String topic; // set by the apply thread when the query starts watching
-        // Whether the query is running outside the apply thread. That is the case for a change feed request, and during
-        // the query's first evaluation on a view.
+        // Whether the first evaluation of the query on a view is in progress.
         private volatile boolean hasView;
         private volatile boolean hasStarted; // whether the state machine has been given the query
         private volatile boolean isOnApplyThread; // whether the query is running there
         private boolean isEvaluating; // whether any evaluation on a view is in progress; apply thread only
         private boolean isOutdated; // whether the state has changed during that evaluation; apply thread only
-        private long reportedNanos; // when the query arrived or was last reported as running
         private volatile boolean waits; // whether the query is waiting for its result to change
 
-        ClientQuery(Source from, ClientMessage.Query query, RequestBudget taken, long deadline) {
-            this.taken = taken;
-            this.connection = from.connection();
-            this.caller = from.caller();
-            this.disconnected = from.disconnected();
-            this.id = query.id();
-            this.bytes = query.query().length();
-            this.terms = query.terms();
-            this.isFeed = query.isFeed();
+        ClientQuery(Source from, ClientMessage.Query query, RequestBudget taken, long nowNanos, long timeoutNanos) {
+            super(replies, from, query, taken, nowNanos);
             this.known = query.known();
             this.query = query.query();
-            this.deadline = deadline;
+            this.deadline = nowNanos + timeoutNanos;
         }
 
         @Override
         public long deadlineNanos() {
             if (known != 0 && isOnApplyThread) {
                 // The client would repeat an expired watch on the next member, so each report extends the deadline.
-                return reportedNanos + deadlineNanos + RUNNING_NANOS;
+                return reportedNanos() + deadlineNanos + RUNNING_NANOS;
             } else if (known != 0 && !hasView && (waits || !hasStarted) && knownLeader.getAsInt() == 0) {
                 long timeoutNanos = Math.min(deadlineNanos, WATCH_NANOS);
                 return deadline - Math.max(0, timeoutNanos - (waits ? 1 : 2) * LEADERLESS_WATCH_NANOS);
@@ -206,16 +187,6 @@ final class ClientQueries {
             // A watch query normally ends after WATCH_NANOS, but its first evaluation on a view gets as much time as
             // any other query.
             return hasView && known != 0 ? deadline + Math.max(0, deadlineNanos - WATCH_NANOS) : deadline;
-        }
-
-        @Override
-        public boolean isDone() {
-            return done.get();
-        }
-
-        @Override
-        public ReadTerms terms() {
-            return terms;
         }
 
         /**
@@ -226,24 +197,21 @@ final class ClientQueries {
         public void onWaiting(long nowNanos) {
             if (known != 0 && !isOnApplyThread && (waits || !hasStarted) && isBehindPeers.test(nowNanos)) {
                 refuseWatch();
-            } else if ((hasView || isOnApplyThread) && nowNanos - reportedNanos >= RUNNING_NANOS) {
-                reportedNanos = nowNanos;
-                outbox.sendToClient(connection, ClientMessage.QueryResult.stillRunning(id));
+            } else if (hasView || isOnApplyThread) {
+                reportRunning(nowNanos);
             }
         }
 
         @Override
         public void expire(String why) {
-            if (isFeed) {
-                end(Status.UNKNOWN, Bytes.EMPTY);
-            } else if (hasView || (isOnApplyThread && known == 0)) { // A retry would only occupy another thread.
+            if (hasView || (isOnApplyThread && known == 0)) { // A retry would only occupy another thread.
                 reject("the query did not finish within the member's Timing.callDeadline of "
                         + deadlineNanos / 1_000_000 + " ms, which includes the wait for other queries");
                 continueWatch();
             } else if (known == 0) {
-                end(Status.UNKNOWN, Bytes.EMPTY);
+                end(Status.UNKNOWN);
             } else if (waits) { // the result has not changed
-                end(Status.UNKNOWN, Bytes.EMPTY);
+                end(Status.UNKNOWN);
                 apply.run(() -> execution.watches().remove(topic, this));
             } else { // this member cannot confirm the current result
                 refuseWatch();
@@ -252,18 +220,12 @@ final class ClientQueries {
 
         /** Makes the client move the watch to another member. */
         private void refuseWatch() {
-            if (done.compareAndSet(false, true)) {
-                leave();
-                outbox.sendToClient(connection, new ClientMessage.NotLeader(id, 0, members.get()));
+            if (finish()) {
+                outbox.sendToClient(from.connection(), new ClientMessage.NotLeader(id, 0, members.get()));
                 if (waits) {
                     apply.run(() -> execution.watches().remove(topic, this));
                 }
             }
-        }
-
-        @Override
-        public void fail(Throwable cause) {
-            end(Status.STOPPED, Bytes.EMPTY);
         }
 
         /**
@@ -271,34 +233,20 @@ final class ClientQueries {
          * at the first response that reports one.
          */
         private void endAsCause() {
-            if (done.compareAndSet(false, true)) {
-                leave();
-                mailbox.add(new ClientOutcomes.LastReply(connection, ClientMessage.QueryResult.causedStop(id)));
+            if (finish()) {
+                mailbox.add(new ClientOutcomes.LastReply(from.connection(), ClientMessage.QueryResult.causedStop(id)));
             }
         }
 
         @Override
         public boolean run(StateMachine.Context at, BooleanSupplier mayRespond) {
             Bytes queryBytes = query;
-            if (queryBytes == null) {
-                return true;
-            }
-            LockCall lock = isFeed ? LockCall.of(queryBytes) : null;
-            Denial refusal = caller.equals(Caller.ANYBODY) ? null : Permission.refusal(caller, action(lock));
-            if (refusal != null) {
-                end(Status.QUERY_FAILED, clipped(refusal.text()), 0, refusal.code());
-                return true;
-            }
-            if (lock != null) {
-                serveLock(lock);
-                return true;
-            } else if (isFeed) {
-                serveFeed(queryBytes);
+            if (queryBytes == null || !authorize(Action.READ)) {
                 return true;
             }
             hasStarted = true;
-            QueryRunner runner = execution.queryRunner();
-            if (runner != null && !execution.hasService()) {
+            QueryRunner runner = execution.clientQueryRunner();
+            if (runner != null) {
                 return runOnView(runner, queryBytes, at, mayRespond);
             }
             Bytes result;
@@ -387,61 +335,24 @@ final class ClientQueries {
             respond(response, apply.shownUpTo());
         }
 
-        private void respond(Bytes result, long slot) {
-            if (result.length() > responseBytesMax) {
-                reject("the result of " + result.length() + " bytes does not fit into a frame of " + responseBytesMax);
-            } else {
-                end(Status.OK, result, slot, ErrorCode.NONE);
-            }
-        }
-
-        private Action action(@Nullable LockCall lock) {
-            if (lock != null) {
-                return lock.isCommand() ? Action.PROPOSE : Action.READ;
-            }
-            return isFeed ? Action.OPERATE : Action.READ;
-        }
-
-        private void serveLock(LockCall lock) {
-            hasView = true;
-            CompletableFuture<?> unused = Objects.requireNonNull(locks)
-                    .apply(lock, deadline)
-                    .thenAccept(response -> respond(response.encode()));
-        }
-
-        private void serveFeed(Bytes request) {
-            try {
-                hasView = true;
-                CompletableFuture<?> unused = Objects.requireNonNull(feed)
-                        .apply(FeedRequest.decode(request), deadline)
-                        .thenAccept(response -> respond(response.encode()));
-            } catch (WireException e) {
-                reject(String.valueOf(e.getMessage()));
-            }
-        }
-
         @Override
         public void redirect() {
-            if (done.compareAndSet(false, true)) {
-                leave();
+            if (finish()) {
                 ClientOutcomes.reply(
-                        mailbox, connection, new ClientMessage.NotLeader(id, knownLeader.getAsInt(), members.get()));
+                        mailbox,
+                        from.connection(),
+                        new ClientMessage.NotLeader(id, knownLeader.getAsInt(), members.get()));
             }
-        }
-
-        @Override
-        public void reject(String why) {
-            end(Status.QUERY_FAILED, clipped(why), 0, RefusalTexts.codeOfResponse(ErrorCode.NONE, why));
         }
 
         @Override
         public CompletableFuture<Void> disconnected() {
-            return disconnected;
+            return from.disconnected();
         }
 
         @Override
         public @Nullable String writeRefusal() {
-            Denial refusal = caller.equals(Caller.ANYBODY) ? null : Permission.refusal(caller, Action.PROPOSE);
+            Denial refusal = denial(Action.PROPOSE);
             return refusal == null ? null : refusal.text();
         }
 
@@ -462,21 +373,11 @@ final class ClientQueries {
             return !isDone() && run(at, () -> true) && !isDone();
         }
 
-        private void leave() {
-            taken.leave(1, bytes);
+        @Override
+        boolean finish() {
+            boolean wasOpen = super.finish();
             query = null; // frees the payload, since the read may stay queued for a long time after it has ended
-        }
-
-        private void end(Status status, Bytes payload) {
-            end(status, payload, 0, ErrorCode.NONE);
-        }
-
-        private void end(Status status, Bytes payload, long slot, ErrorCode code) {
-            if (done.compareAndSet(false, true)) {
-                leave();
-                ClientOutcomes.reply(
-                        mailbox, connection, new ClientMessage.QueryResult(id, status, payload, slot, code));
-            }
+            return wasOpen;
         }
     }
 }

@@ -22,11 +22,7 @@ import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ClientMessage.Result;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.client.DiscoveryResponse;
-import dev.multipaxos.wire.client.FeedRequest;
-import dev.multipaxos.wire.client.FeedResponse;
 import dev.multipaxos.wire.client.UnknownMessageException;
-import dev.multipaxos.wire.locks.LockCall;
-import dev.multipaxos.wire.locks.LockResponse;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -81,6 +77,7 @@ public final class ClientService {
             Outbox outbox,
             CommandIntake intake,
             PendingReads reads,
+            GroupServices services,
             Applier apply,
             ClientOutcomes outcomes,
             CommandCheck check,
@@ -123,19 +120,6 @@ public final class ClientService {
     /** Sets the handler for nodes that are looking for their cluster. Must be called before the first frame. */
     public void setDiscovery(BiFunction<Caller, ClientMessage.Discover, CompletableFuture<DiscoveryResponse>> by) {
         discovery = by;
-    }
-
-    /**
-     * Sets the handler for change feed requests. The handler receives a request and its deadline. Must be called before
-     * the first frame.
-     */
-    public void setFeed(BiFunction<FeedRequest, Long, CompletableFuture<FeedResponse>> feed) {
-        queries.setFeed(feed);
-    }
-
-    /** Sets the handler for lock requests, like {@link #setFeed}. */
-    public void setLocks(BiFunction<LockCall, Long, CompletableFuture<LockResponse>> locks) {
-        queries.setLocks(locks);
     }
 
     public void onFrame(long connection, Caller caller, Bytes frame, boolean leading, int leader, long nowNanos) {

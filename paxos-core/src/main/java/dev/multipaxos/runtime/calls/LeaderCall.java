@@ -1,72 +1,57 @@
 package dev.multipaxos.runtime.calls;
 
-import dev.multipaxos.Codec;
-import dev.multipaxos.PaxosException;
-import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.loop.RequestBudget;
-import dev.multipaxos.wire.ErrorCode;
-import dev.multipaxos.wire.RefusalTexts;
-import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A pending {@link dev.multipaxos.service.ServiceLink#callLeader}. The thread that receives the response completes the
- * future, which avoids a thread handoff.
+ * A request of a service that is safe to repeat, and that {@link LeaderCalls} sends until it has completed. Any thread
+ * may complete the call. The methods run on the event loop.
  *
- * @param <R> the response type
+ * @param <R> the result type
  */
-public final class LeaderCall<R> extends Call<R> {
+public abstract class LeaderCall<R> extends Call<R> {
 
-    private final Bytes request;
-    private final Codec<R> responses;
-
-    // The following fields are owned by the event loop.
+    final int requestBytes;
     int target; // the node whose response is awaited; 0 if there is none
     long retryNanos; // when the request is sent again
     boolean wasSent;
-    String delay = "the node was busy with other calls"; // the reason that is reported at the deadline
+    String delay = "the node was busy with other calls";
 
-    /** Creates a call that has already been counted against its budget, with the size of the request. */
-    public LeaderCall(RequestBudget requestBudget, Bytes request, Codec<R> responses, long deadlineNanos) {
-        super(requestBudget, request.length(), deadlineNanos);
-        this.request = request;
-        this.responses = responses;
-    }
-
-    Bytes request() {
-        return request;
+    /** Creates a call that has already been counted against its budget, with the given size. */
+    protected LeaderCall(RequestBudget requestBudget, int bytes, long deadlineNanos) {
+        super(requestBudget, bytes, deadlineNanos);
+        this.requestBytes = bytes;
     }
 
     @Override
-    public void deliverTo(CallEvents loop) {
+    public final void deliverTo(CallEvents loop) {
         loop.leaderCalls().add(this);
     }
 
-    /** Completes the call with a response. Any thread may call this. */
-    @SuppressWarnings("NullAway") // the result is null only if the service responded with null
-    void onResponse(Bytes response) {
-        R decoded;
-        try {
-            decoded = Objects.equals(response, responses.encodeNull()) ? null : responses.decode(response);
-        } catch (Throwable thrown) {
-            onFailure("its response cannot be decoded: " + ReplacedJar.reason(thrown));
-            return;
-        }
-        succeed(decoded);
+    /** Registers the call with whatever will complete it. Called before the first attempt. */
+    protected abstract void begin();
+
+    /**
+     * Sends one attempt to the leader, which may be this member.
+     *
+     * @return why the request was not sent; null if it was
+     */
+    protected abstract @Nullable String send(int leader);
+
+    /** {@return whether another attempt is worth making before the last one counts as lost} */
+    protected boolean isOutdated(long nowNanos) {
+        return false;
     }
 
-    /** Fails the call because the service could not handle it. Any thread may call this. */
-    void onFailure(String why) {
-        fail(RefusalTexts.codeOfResponse(ErrorCode.NONE, why)
-                .attachTo(new PaxosException.QueryFailed("the request to the leader failed: " + why)));
+    /** Reverses {@link #begin}. Called after the call has completed. */
+    protected abstract void end();
+
+    protected final boolean wasSent() {
+        return wasSent;
     }
 
-    @Override
-    public void expire() {
-        String message = "the leader did not respond before the deadline: " + delay;
-        fail(
-                wasSent
-                        ? new PaxosException.OutcomeUnknown(message + "; the request may have been handled")
-                        : new PaxosException.Unavailable(message + "; the request was not sent"));
+    /** {@return why the call has not completed yet} */
+    protected final String delay() {
+        return delay;
     }
 }

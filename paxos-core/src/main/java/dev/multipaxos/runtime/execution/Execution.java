@@ -149,6 +149,11 @@ public final class Execution<C, R> implements SlotExecution {
         return service != null;
     }
 
+    /** {@return what runs the queries of clients on views; null if they go to {@link #serveOrQuery}} */
+    public @Nullable QueryRunner clientQueryRunner() {
+        return hasService() ? null : queryRunner();
+    }
+
     /** Makes queries run on the views of a {@link ViewStateMachine}. Must be called before the apply thread starts. */
     public void enableViews(QueryRunner by) {
         queryRunner = by;

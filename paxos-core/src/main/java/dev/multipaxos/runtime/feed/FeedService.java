@@ -1,8 +1,11 @@
 package dev.multipaxos.runtime.feed;
 
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Message;
 import dev.multipaxos.runtime.calls.Call;
 import dev.multipaxos.runtime.calls.CallEvents;
+import dev.multipaxos.runtime.calls.GroupService;
 import dev.multipaxos.runtime.calls.OpenCalls;
 import dev.multipaxos.runtime.execution.ReadTask;
 import dev.multipaxos.runtime.leadership.MetadataProposer;
@@ -11,8 +14,10 @@ import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.spi.Authorizer.Action;
 import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.ServiceId;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.FeedRequest;
 import dev.multipaxos.wire.client.FeedResponse;
@@ -32,13 +37,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Serves the requests of the change feed, through which consumers read the executed commands page by page
  * ({@code docs/decisions/0071}). A member that lacks a part of the log fetches the pages for that part from the other
- * members. Owned by the event loop, except for {@link #serve}.
+ * members. Owned by the event loop, except for {@link #decode} and its result.
  */
-public final class FeedService {
+public final class FeedService implements GroupService {
     public record Parts(
             FeedLog log,
             MetadataProposer proposer,
-            OpenCalls open,
             Mailbox<? extends CallEvents> mailbox,
             LogPeers peers,
             LogBackfill backfill,
@@ -49,6 +53,7 @@ public final class FeedService {
     private static final long WAIT_NANOS_MAX = 5_000_000_000L;
 
     private final Parts parts;
+    private final OpenCalls open;
     private final FeedLog log;
     private final LogPeers peers;
     private final long cluster;
@@ -57,17 +62,47 @@ public final class FeedService {
     public FeedService(Parts parts, long cluster) {
         this.cluster = cluster;
         this.parts = parts;
+        this.open = new OpenCalls(parts.clock().deadlines(), parts.mailbox());
         this.log = parts.log();
         this.peers = parts.peers();
     }
 
-    /**
-     * Serves a request. The caller has already waited until this member is up to date, as for a linearizable read. Any
-     * thread may call this.
-     *
-     * @return a future that completes on any thread of the node, and fails only if the member stops
-     */
-    public CompletableFuture<FeedResponse> serve(FeedRequest request, long deadlineNanos) {
+    @Override
+    public ServiceId id() {
+        return ServiceId.FEED;
+    }
+
+    @Override
+    public Request decode(Bytes encoded) throws WireException {
+        FeedRequest request = FeedRequest.decode(encoded);
+        return new Request(
+                Action.OPERATE,
+                true,
+                true,
+                deadlineNanos -> serve(request, deadlineNanos).thenApply(FeedResponse::encode));
+    }
+
+    @Override
+    public void onCatchUpReply(int from, Message.CatchUpReply reply) {
+        backfill().onCatchUpReply(from, reply);
+    }
+
+    @Override
+    public void onInstalling(long slot) {
+        backfill().onInstalling(slot);
+    }
+
+    @Override
+    public void onJournalDamaged() {
+        backfill().onJournalDamaged();
+    }
+
+    @Override
+    public void stop(StopReason stopReason) {
+        open.failAll(stopReason);
+    }
+
+    private CompletableFuture<FeedResponse> serve(FeedRequest request, long deadlineNanos) {
         if (!parts.requestBudget().enter(1, 0)) {
             return CompletableFuture.completedFuture(unavailable("too many calls are pending (Limits.pendingCalls)"));
         }
@@ -78,12 +113,12 @@ public final class FeedService {
         return call.future();
     }
 
-    /** {@return the component that fills the gaps in this member's retained log} */
-    public LogBackfill backfill() {
+    private LogBackfill backfill() {
         return parts.backfill();
     }
 
     /** Sends a page to a member that lacks it. */
+    @Override
     public void onRequest(int from, ControlMessage.ServiceRequest message) {
         Consumer<FeedResponse> respond = response -> peers.respond(from, message.id(), response.encode());
         try {
@@ -104,6 +139,7 @@ public final class FeedService {
         }
     }
 
+    @Override
     public void onResponse(int from, ControlMessage.ServiceResponse message) {
         FeedCall call = fetching.remove(message.id());
         if (call != null) {
@@ -156,7 +192,7 @@ public final class FeedService {
 
         @Override
         public void deliverTo(CallEvents loop) {
-            parts.open().add(this);
+            open.add(this);
             MetadataUpdate update = request.update();
             long slot = update == null ? request.slot() : update.slot();
             long end = log.apply().finishedUpTo() + 1;

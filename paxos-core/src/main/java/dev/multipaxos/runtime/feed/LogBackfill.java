@@ -63,13 +63,13 @@ public final class LogBackfill {
     }
 
     /** Must be called before the protocol learns that a snapshot was installed. */
-    public void onInstalling(long slot) {
+    void onInstalling(long slot) {
         suspect(parts.log().journal().durablyChosenUpTo() + 1, slot);
         publish(firstNeeded());
     }
 
     /** Checks the whole retained log again, because the journal is corrupt somewhere. */
-    public void onJournalDamaged() {
+    void onJournalDamaged() {
         suspect(1, parts.log().journal().durablyChosenUpTo());
     }
 
@@ -197,7 +197,7 @@ public final class LogBackfill {
     }
 
     /** Uses the chosen values that a member of an earlier version has sent. */
-    public void onCatchUpReply(int from, Message.CatchUpReply reply) {
+    void onCatchUpReply(int from, Message.CatchUpReply reply) {
         if (search != null) {
             search.onCatchUpReply(from, reply);
         }

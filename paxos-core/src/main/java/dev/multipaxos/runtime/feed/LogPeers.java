@@ -10,6 +10,7 @@ import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.ServiceId;
 import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.Set;
 import java.util.TreeSet;
@@ -61,7 +62,7 @@ public final class LogPeers {
 
     /** Sends a request, and returns false if it was dropped immediately. */
     boolean request(int member, long id, Bytes payload) {
-        return hasFeed(member) && network.send(member, new ControlMessage.ServiceRequest(id, payload, true));
+        return hasFeed(member) && network.send(member, new ControlMessage.ServiceRequest(id, payload, ServiceId.FEED));
     }
 
     /** Requests chosen values as a lagging member does. Members of all versions respond to that. */
@@ -74,7 +75,8 @@ public final class LogPeers {
     void respond(int member, long id, Bytes payload) {
         onLoop(() -> network.send(
                 member,
-                new ControlMessage.ServiceResponse(id, ControlMessage.ServiceResponse.Status.OK, payload, true)));
+                new ControlMessage.ServiceResponse(
+                        id, ControlMessage.ServiceResponse.Status.OK, payload, ServiceId.FEED)));
     }
 
     /** Runs a task on the event loop. Any thread may call this. */

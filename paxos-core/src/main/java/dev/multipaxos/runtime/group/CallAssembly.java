@@ -6,8 +6,9 @@ import dev.multipaxos.runtime.calls.CommandAdmission;
 import dev.multipaxos.runtime.calls.CommandCosts;
 import dev.multipaxos.runtime.calls.CommandIntake;
 import dev.multipaxos.runtime.calls.Forwarder;
+import dev.multipaxos.runtime.calls.GroupServices;
 import dev.multipaxos.runtime.calls.LeaderCalls;
-import dev.multipaxos.runtime.calls.ServiceRequestHandler;
+import dev.multipaxos.runtime.calls.LeaderLink;
 import dev.multipaxos.runtime.clock.LogClock;
 import dev.multipaxos.runtime.clock.SessionGrace;
 import dev.multipaxos.runtime.config.GroupConfig;
@@ -20,12 +21,15 @@ import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.peer.FeatureGuard;
 import dev.multipaxos.runtime.peer.PeerNetwork;
+import dev.multipaxos.runtime.requests.RequestBridge;
+import dev.multipaxos.runtime.requests.ServiceRequestHandler;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import java.util.function.IntSupplier;
 
 /** Wires the path of commands and requests from the application, from clients and from followers to the leader. */
 final class CallAssembly {
-    final ServiceRequestHandler serviceRequests;
+    final GroupServices services = new GroupServices();
+    final RequestBridge requests;
     final LeaderCalls leaderCalls;
     final Batcher batcher;
     final Forwarder forwarder;
@@ -45,19 +49,23 @@ final class CallAssembly {
         PeerNetwork network = peers.network;
         long firstId = context.identity().firstNumber();
 
-        ServicePeers servicePeers = new ServicePeers(network);
-        serviceRequests = new ServiceRequestHandler(
+        leaderCalls =
+                new LeaderCalls(context.node(), leader -> LeaderLink.to(leader, network.links()), context.deadlines());
+        requests = new RequestBridge(
+                context.node(),
                 new ServiceRequestHandler.Parts(
-                        servicePeers,
+                        new ServicePeers(network),
                         mailbox,
                         requestBudget,
                         apply.applier::run,
                         execution::serve,
                         context::payloadBytesMax),
+                leaderCalls,
                 context.deadlines(),
-                settings.timing().callDeadline().toNanos());
-        leaderCalls = new LeaderCalls(
-                context.node(), servicePeers, serviceRequests, mailbox, context.time(), context.deadlines(), firstId);
+                node -> protocol.driver.replica().register().isRemoved(node),
+                settings.timing().callDeadline().toNanos(),
+                firstId);
+        services.register(requests);
 
         IntSupplier valueBytesMax = () -> context.valueBytesMax(snapshots);
         CommandAdmission<?> admission = new CommandAdmission<>(
@@ -100,6 +108,7 @@ final class CallAssembly {
                         network.outbox(),
                         intake,
                         protocol.reads,
+                        services,
                         apply.applier,
                         apply.outcomes,
                         apply.check,

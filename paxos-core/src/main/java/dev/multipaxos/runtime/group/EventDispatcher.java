@@ -8,6 +8,7 @@ import dev.multipaxos.runtime.calls.CallEvents;
 import dev.multipaxos.runtime.calls.ChangeCall;
 import dev.multipaxos.runtime.calls.ClientOutcomes;
 import dev.multipaxos.runtime.calls.CommandCheck;
+import dev.multipaxos.runtime.calls.GroupService;
 import dev.multipaxos.runtime.calls.LeaderCalls;
 import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.ProposeCall;
@@ -200,18 +201,17 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
 
     @Override
     public void onReachable(PeerGate.Reachable peer) {
+        parts.services().forEach(service -> service.onConnection(peer.node(), peer.connected()));
         if (peer.connected()) {
             parts.network().onConnected(peer.node());
             parts.bootstrapBarrier().request(peer.node());
             admissionControl.disks().connected(peer.node());
             parts.leaderCalls().onConnected(peer.node());
-            parts.serviceRequests().onConnected(peer.node());
             parts.divergenceDetector().onConnected(peer.node());
             leadership.onConnected(peer.node());
             parts.listener().peerConnected(peer.node());
         } else {
             parts.network().onDisconnected(peer.node());
-            parts.serviceRequests().onDisconnected(peer.node(), parts.replica().register()::isRemoved);
             parts.listener().peerDisconnected(peer.node());
         }
     }
@@ -253,7 +253,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
     public void onJournalDamaged(long upTo) {
         parts.snapshots().onJournalDamaged(upTo);
         parts.snapshots().onVotesLost(parts.driver().replica().top());
-        parts.backfill().onJournalDamaged();
+        parts.services().forEach(GroupService::onJournalDamaged);
     }
 
     @Override
@@ -296,7 +296,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
     @Override
     public void onInstalled(SnapshotRestorer.Restored snapshot) {
         long slot = snapshot.header().slot();
-        parts.backfill().onInstalling(slot);
+        parts.services().forEach(service -> service.onInstalling(slot));
         parts.reader().installed(slot);
         parts.driver().handle(new Input.Installed(slot, snapshot.header().register()));
         parts.proposals().sendAgain();

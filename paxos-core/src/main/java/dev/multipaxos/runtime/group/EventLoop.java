@@ -339,9 +339,8 @@ public final class EventLoop {
         }
         parts.proposals().failAll(stopReason);
         parts.reads().failAll(stopReason);
-        parts.open().failAll(stopReason);
         parts.leaderCalls().failAll(stopReason);
-        parts.serviceRequests().abandonAll();
+        parts.services().forEach(service -> service.stop(stopReason));
         leadership.leadershipTransfers().failAll(stopReason);
         parts.snapshots().failAll(stopReason);
         parts.changes().failAll(stopReason.exception(false));

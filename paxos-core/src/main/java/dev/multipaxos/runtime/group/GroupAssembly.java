@@ -5,17 +5,16 @@ import dev.multipaxos.core.Input;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Batcher;
 import dev.multipaxos.runtime.calls.CommandCheck;
+import dev.multipaxos.runtime.calls.GroupServices;
 import dev.multipaxos.runtime.calls.LeaderCalls;
 import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.PendingReads;
-import dev.multipaxos.runtime.calls.ServiceRequestHandler;
 import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.divergence.DivergenceDetector;
 import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.SlotExecution;
-import dev.multipaxos.runtime.feed.FeedService;
 import dev.multipaxos.runtime.feed.LogBackfill;
 import dev.multipaxos.runtime.journal.JournalJob;
 import dev.multipaxos.runtime.journal.JournalQueue;
@@ -25,7 +24,6 @@ import dev.multipaxos.runtime.leadership.AdmissionControl;
 import dev.multipaxos.runtime.leadership.FitnessReports;
 import dev.multipaxos.runtime.leadership.LeaderFitness;
 import dev.multipaxos.runtime.leadership.Leadership;
-import dev.multipaxos.runtime.leadership.LockService;
 import dev.multipaxos.runtime.leadership.SlowdownDetector;
 import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.Driver;
@@ -38,6 +36,7 @@ import dev.multipaxos.runtime.peer.BootstrapBarrier;
 import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.PeerNetwork;
+import dev.multipaxos.runtime.requests.RequestBridge;
 import dev.multipaxos.runtime.snapshot.SnapshotJob;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.runtime.snapshot.TransferJob;
@@ -63,7 +62,8 @@ public final class GroupAssembly {
     private final AdminService admin;
     private final SnapshotJob snapshotJob;
     private final FitnessReports fitnessReports;
-    private final LockService locks;
+    private final RequestBridge requests;
+    private final LogBackfill backfill;
     private final @Nullable AutomaticMembership automaticMembership;
 
     /**
@@ -97,16 +97,7 @@ public final class GroupAssembly {
         LeadershipAssembly leader = new LeadershipAssembly(context, storage, peers, apply, protocol, snapshots, calls);
         MembershipAssembly members = new MembershipAssembly(context, start, storage, peers, protocol, calls, leader);
         MetadataAssembly metadata = new MetadataAssembly(
-                context,
-                start,
-                recovered,
-                storage,
-                peers,
-                apply.applier,
-                protocol,
-                calls.clients,
-                leader,
-                members.changes);
+                context, start, recovered, storage, peers, apply.applier, protocol, calls, leader, members.changes);
         this.admin = new AdminService(
                 settings,
                 new AdminService.Parts(
@@ -121,7 +112,8 @@ public final class GroupAssembly {
         }
         snapshotJob = snapshot.job;
         fitnessReports = protocol.fitnessReports;
-        locks = metadata.locks;
+        requests = calls.requests;
+        backfill = metadata.backfill;
         automaticMembership = metadata.automaticMembership;
         parts = new LoopParts(
                 mailbox,
@@ -143,7 +135,7 @@ public final class GroupAssembly {
                 protocol.driver,
                 protocol.divergenceDetector,
                 snapshots,
-                calls.serviceRequests,
+                calls.services,
                 calls.leaderCalls,
                 calls.batcher,
                 calls.forwarder,
@@ -155,9 +147,7 @@ public final class GroupAssembly {
                 leader.failover,
                 members.levelMonitor,
                 members.monitor,
-                members.changes,
-                metadata.feed,
-                metadata.open);
+                members.changes);
         loop = new EventLoop(context, parts);
         awaitLeases(protocol.lease.awaited());
     }
@@ -332,12 +322,8 @@ public final class GroupAssembly {
         return Objects.requireNonNull(automaticMembership, "a hosted group has no automatic membership");
     }
 
-    LockService locks() {
-        return locks;
-    }
-
-    FeedService feed() {
-        return parts.feed();
+    public GroupServices services() {
+        return parts.services();
     }
 
     public DivergenceDetector divergenceDetector() {
@@ -345,11 +331,11 @@ public final class GroupAssembly {
     }
 
     public LogBackfill backfill() {
-        return parts.backfill();
+        return backfill;
     }
 
-    ServiceRequestHandler serviceRequests() {
-        return parts.serviceRequests();
+    RequestBridge requests() {
+        return requests;
     }
 
     LeaderCalls leaderCalls() {

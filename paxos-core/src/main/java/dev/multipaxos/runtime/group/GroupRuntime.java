@@ -25,7 +25,7 @@ import dev.multipaxos.core.Voter;
 import dev.multipaxos.runtime.calls.Call;
 import dev.multipaxos.runtime.calls.Callbacks;
 import dev.multipaxos.runtime.calls.ChangeCall;
-import dev.multipaxos.runtime.calls.LeaderCall;
+import dev.multipaxos.runtime.calls.GroupService;
 import dev.multipaxos.runtime.calls.ProposeCall;
 import dev.multipaxos.runtime.calls.ReadCall;
 import dev.multipaxos.runtime.calls.SlotsCall;
@@ -54,11 +54,8 @@ import dev.multipaxos.runtime.store.ViewQuery;
 import dev.multipaxos.service.ClusterDisks;
 import dev.multipaxos.session.PriorityCalls;
 import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.wire.ServiceId;
 import dev.multipaxos.wire.WireException;
-import dev.multipaxos.wire.client.FeedRequest;
-import dev.multipaxos.wire.client.FeedResponse;
-import dev.multipaxos.wire.locks.LockCall;
-import dev.multipaxos.wire.locks.LockResponse;
 import dev.multipaxos.work.WorkProblems;
 import java.time.Duration;
 import java.time.Instant;
@@ -227,27 +224,25 @@ public final class GroupRuntime<C, R> {
         return submit(new ReadCall<>(requestBudget, freshness, runner, open, deadlineNanos));
     }
 
-    /** Implements {@link dev.multipaxos.ChangeFeed.Carrier}. The future completes on a callback thread. */
+    /** Implements {@link dev.multipaxos.ChangeFeed.Carrier}, which also carries the requests of locks. */
     public CompletableFuture<Bytes> feed(Bytes encoded, Duration deadline) {
+        return callService(ServiceId.ofFeedField(encoded), encoded, deadline);
+    }
+
+    /** Passes a request to one of this member's services. The future completes on a callback thread. */
+    public CompletableFuture<Bytes> callService(ServiceId service, Bytes encoded, Duration deadline) {
         long deadlineNanos = deadline(deadline);
-        LockCall lock = LockCall.of(encoded);
-        if (lock != null) {
-            CompletableFuture<?> current = lock.isCommand()
-                    ? CompletableFuture.completedFuture(true)
-                    : read(Freshness.of(Consistency.LINEARIZABLE), at -> true, deadline);
-            return current.thenCompose(ready -> assembly.locks().serve(lock, deadlineNanos))
-                    .whenCompleteAsync((response, failure) -> {}, callbacks::execute)
-                    .thenApply(LockResponse::encode);
-        }
+        GroupService.Request request;
         try {
-            FeedRequest request = FeedRequest.decode(encoded);
-            return read(Freshness.of(Consistency.LINEARIZABLE), at -> true, deadline)
-                    .thenCompose(current -> assembly.feed().serve(request, deadlineNanos))
-                    .whenCompleteAsync((response, failure) -> {}, callbacks::execute)
-                    .thenApply(FeedResponse::encode);
+            request = assembly.services().get(service).decode(encoded);
         } catch (WireException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
+        CompletableFuture<?> current = request.isRead()
+                ? read(Freshness.of(Consistency.LINEARIZABLE), at -> true, deadline)
+                : CompletableFuture.completedFuture(true);
+        return current.thenCompose(ready -> request.server().apply(deadlineNanos))
+                .whenCompleteAsync((response, failure) -> {}, callbacks::execute);
     }
 
     /** Implements {@link dev.multipaxos.service.ServiceLink#callLeader}. */
@@ -262,13 +257,14 @@ public final class GroupRuntime<C, R> {
         } catch (PaxosException.NotExecuted refusal) {
             return CompletableFuture.failedFuture(refusal);
         }
-        String problem = assembly.serviceRequests().sizeProblem("request", payload);
+        String problem = assembly.requests().sizeProblem(payload);
         if (problem != null) {
             return CompletableFuture.failedFuture(new PaxosException.NotExecuted(problem));
         } else if (!requestBudget.enter(1, payload.length())) {
             return refused(overloaded());
         }
-        return enqueue(new LeaderCall<>(requestBudget, payload, settings.results(), deadline(deadline)));
+        return enqueue(
+                assembly.requests().new Outgoing<>(requestBudget, payload, settings.results(), deadline(deadline)));
     }
 
     /**

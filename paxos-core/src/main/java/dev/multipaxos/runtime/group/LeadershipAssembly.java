@@ -49,6 +49,7 @@ final class LeadershipAssembly {
                         apply.proposals,
                         protocol.reads,
                         calls.leaderCalls,
+                        calls.services,
                         calls.clients,
                         peers.featureLevelUpgrade,
                         environment.listener(),

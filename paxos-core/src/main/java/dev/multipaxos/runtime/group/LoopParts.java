@@ -6,17 +6,14 @@ import dev.multipaxos.runtime.calls.Batcher;
 import dev.multipaxos.runtime.calls.ClientService;
 import dev.multipaxos.runtime.calls.CommandCheck;
 import dev.multipaxos.runtime.calls.Forwarder;
+import dev.multipaxos.runtime.calls.GroupServices;
 import dev.multipaxos.runtime.calls.LeaderCalls;
-import dev.multipaxos.runtime.calls.OpenCalls;
 import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.PendingReads;
-import dev.multipaxos.runtime.calls.ServiceRequestHandler;
 import dev.multipaxos.runtime.clock.LeaseClock;
 import dev.multipaxos.runtime.divergence.DivergenceDetector;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
-import dev.multipaxos.runtime.feed.FeedService;
-import dev.multipaxos.runtime.feed.LogBackfill;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.journal.LogReader;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
@@ -59,7 +56,7 @@ record LoopParts(
         Driver driver,
         DivergenceDetector divergenceDetector,
         Snapshots snapshots,
-        ServiceRequestHandler serviceRequests,
+        GroupServices services,
         LeaderCalls leaderCalls,
         Batcher batcher,
         Forwarder forwarder,
@@ -71,15 +68,9 @@ record LoopParts(
         FastFailover failover,
         FeatureLevelMonitor levelMonitor,
         MembershipMonitor membershipMonitor,
-        MemberChanges changes,
-        FeedService feed,
-        OpenCalls open) {
+        MemberChanges changes) {
 
     Replica replica() {
         return driver.replica();
-    }
-
-    LogBackfill backfill() {
-        return feed.backfill();
     }
 }

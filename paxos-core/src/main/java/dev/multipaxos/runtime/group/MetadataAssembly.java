@@ -1,8 +1,6 @@
 package dev.multipaxos.runtime.group;
 
 import dev.multipaxos.core.Replica;
-import dev.multipaxos.runtime.calls.ClientService;
-import dev.multipaxos.runtime.calls.OpenCalls;
 import dev.multipaxos.runtime.calls.PendingReads;
 import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.Applier;
@@ -12,8 +10,8 @@ import dev.multipaxos.runtime.feed.FeedService;
 import dev.multipaxos.runtime.feed.LogBackfill;
 import dev.multipaxos.runtime.feed.LogPeers;
 import dev.multipaxos.runtime.journal.JournalQueue;
-import dev.multipaxos.runtime.leadership.LockService;
 import dev.multipaxos.runtime.leadership.MetadataProposer;
+import dev.multipaxos.runtime.locks.service.LockService;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TurnClock;
@@ -26,9 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Wires the services that use the group's metadata: locks, the change feed and automatic membership. */
 final class MetadataAssembly {
-    final LockService locks;
-    final FeedService feed;
-    final OpenCalls open;
+    final LogBackfill backfill;
     final @Nullable AutomaticMembership automaticMembership; // null in a hosted group
 
     MetadataAssembly(
@@ -39,7 +35,7 @@ final class MetadataAssembly {
             PeerAssembly peers,
             Applier apply,
             ProtocolAssembly protocol,
-            ClientService clients,
+            CallAssembly calls,
             LeadershipAssembly leader,
             MemberChanges changes) {
         Environment environment = context.environment();
@@ -50,18 +46,15 @@ final class MetadataAssembly {
         TurnClock clock = context.clock();
         Replica replica = protocol.driver.replica();
         PendingReads reads = protocol.reads;
-        open = new OpenCalls(context.deadlines(), mailbox);
         long seed = identity.storageId() ^ identity.bootCount() << 32 ^ environment.sessionSeed();
         MetadataProposer proposer = new MetadataProposer(
-                execution.metadata(), leader.leadership, peers.network, open, requestBudget, clock, seed);
+                execution.metadata(), leader.leadership, peers.network, calls.leaderCalls, requestBudget, seed);
 
-        locks = new LockService(
+        LockService locks = new LockService(
                 new LockService.Parts(
                         execution.locks(),
                         execution.levels(),
-                        leader.leadership,
                         proposer,
-                        open,
                         context.deadlines(),
                         mailbox,
                         new RequestBudget(context.settings().limits().pendingCalls(), 0),
@@ -69,7 +62,7 @@ final class MetadataAssembly {
                 identity.cluster(),
                 identity.bootstrapConfig().origin() != null || context.wiring().isRestored(),
                 seed);
-        clients.setLocks(locks::serve);
+        calls.services.register(locks);
 
         int pageBytes = Math.min(GroupContext.PART_BYTES_MAX, context.gatheredBytesMax() / 2);
         FeedLog log = new FeedLog(replica, apply, storage.writer(), protocol.reader, execution.metadata(), pageBytes);
@@ -78,14 +71,14 @@ final class MetadataAssembly {
                         execution.metadata()::retainedFrom,
                         recovered.initialSnapshotState().trimmedUpTo());
         LogPeers logPeers = new LogPeers(replica, mailbox, peers.network, peers.flow, identity.firstNumber());
-        LogBackfill backfill = new LogBackfill(
+        backfill = new LogBackfill(
                 new LogBackfill.Parts(log, protocol.driver, storage, protocol.transfers, logPeers, clock),
                 recovered.lost(),
                 identity.bootstrapConfig().alpha());
-        feed = new FeedService(
-                new FeedService.Parts(log, proposer, open, mailbox, logPeers, backfill, requestBudget, clock),
+        FeedService feed = new FeedService(
+                new FeedService.Parts(log, proposer, mailbox, logPeers, backfill, requestBudget, clock),
                 identity.cluster());
-        clients.setFeed(feed::serve);
+        calls.services.register(feed);
 
         automaticMembership = environment.isHosted()
                 ? null
@@ -99,7 +92,7 @@ final class MetadataAssembly {
                                 changes,
                                 proposer,
                                 reads,
-                                clients,
+                                calls.clients,
                                 peers.network,
                                 peers.bootstrapBarrier,
                                 leader.admissionControl.disks(),

@@ -6,6 +6,7 @@ import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.runtime.peer.BootstrapBarrier;
+import dev.multipaxos.runtime.peer.Feature;
 import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
 import dev.multipaxos.runtime.peer.FlowControl;
 import dev.multipaxos.runtime.peer.Handshake;
@@ -90,15 +91,17 @@ final class PeerAssembly {
                 context.batchBytes(),
                 ProtocolNumbers.CHUNK_BYTES + ProtocolNumbers.FRAME_OVERHEAD_BYTES,
                 execution.levels(),
-                execution.usesEvents(),
                 network.handshake(),
                 network::connected,
                 context.deadlines());
+        if (execution.usesEvents()) {
+            upgrade.want(Feature.EVENTS);
+        }
         if (execution.hasService()) {
-            upgrade.wantServices();
+            upgrade.want(Feature.SERVICES);
         }
         if (execution.hasMachineOf(OrderedStateMachine.class)) {
-            upgrade.wantOrder();
+            upgrade.want(Feature.ORDER);
         }
         return upgrade;
     }

@@ -178,7 +178,7 @@ final class PeerMessageDispatcher implements PeerFrames {
         } else if (!replacesFirstSlot(envelope.from(), message) && mayKeep(message)) {
             parts.flow().receive(envelope.from(), envelope.storageId(), message, parts.driver());
             if (message instanceof Message.CatchUpReply reply) {
-                parts.backfill().onCatchUpReply(envelope.from(), reply);
+                parts.services().forEach(service -> service.onCatchUpReply(envelope.from(), reply));
             } else if (message instanceof Message.Heartbeat heartbeat
                     && heartbeat.ballot().equals(replica.leaderBallot())) {
                 lastHeartbeatNanos = clock.nowNanos();
@@ -282,14 +282,10 @@ final class PeerMessageDispatcher implements PeerFrames {
             parts.reads().onReadIndex(from, readIndex);
         } else if (controlMessage instanceof ControlMessage.ReadIndexReply reply) {
             parts.reads().onReply(reply, clock.nowNanos());
-        } else if (controlMessage instanceof ControlMessage.ServiceRequest request && request.isFeed()) {
-            parts.feed().onRequest(from, request);
-        } else if (controlMessage instanceof ControlMessage.ServiceResponse response && response.isFeed()) {
-            parts.feed().onResponse(from, response);
         } else if (controlMessage instanceof ControlMessage.ServiceRequest request) {
-            parts.serviceRequests().onRequest(from, request, clock.nowNanos());
+            parts.services().get(request.service()).onRequest(from, request);
         } else if (controlMessage instanceof ControlMessage.ServiceResponse response) {
-            parts.leaderCalls().onResponse(from, response);
+            parts.services().get(response.service()).onResponse(from, response);
         } else if (controlMessage instanceof ControlMessage.TransferLeadership wanted) {
             leadership.leadershipTransfers().onTransferLeadership(from, wanted);
         } else if (controlMessage instanceof ControlMessage.TransferLeadershipRefused refused) {

@@ -1,8 +1,7 @@
 package dev.multipaxos.runtime.group;
 
-import dev.multipaxos.runtime.calls.LeaderLink;
-import dev.multipaxos.runtime.calls.ServiceRequestHandler;
 import dev.multipaxos.runtime.peer.PeerNetwork;
+import dev.multipaxos.runtime.requests.ServiceRequestHandler;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage;
 
@@ -17,10 +16,5 @@ record ServicePeers(PeerNetwork network) implements ServiceRequestHandler.Peers 
     @Override
     public boolean send(int to, ControlMessage message) {
         return network.send(to, message);
-    }
-
-    @Override
-    public LeaderLink link(int leader) {
-        return LeaderLink.to(leader, network.links());
     }
 }

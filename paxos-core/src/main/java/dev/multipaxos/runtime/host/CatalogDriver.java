@@ -17,6 +17,7 @@ import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.membership.AutomaticJoin;
 import dev.multipaxos.runtime.membership.AutomaticMembership;
+import dev.multipaxos.runtime.peer.Feature;
 import dev.multipaxos.runtime.snapshot.TransferJob;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.BootstrapConfig;
@@ -68,9 +69,11 @@ final class CatalogDriver implements PooledGroup {
         this.retiredNanos = loop.nowNanos();
         this.host = host;
         this.node = host.catalogNode();
-        for (GroupType<?, ?, ?> type : host.settings().types()) {
-            node.assembly().featureLevelUpgrade().wantOfHosts(type.featureLevel());
-        }
+        int level = host.settings().types().stream()
+                .mapToInt(GroupType::featureLevel)
+                .max()
+                .orElse(0);
+        node.assembly().featureLevelUpgrade().want(Feature.ofHosts(level));
         this.journal = host.catalogRuntime().journal();
         this.work = new NodeWork(
                 host.workerPools(),

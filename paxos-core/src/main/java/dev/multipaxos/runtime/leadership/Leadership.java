@@ -9,6 +9,7 @@ import dev.multipaxos.runtime.calls.ClientService;
 import dev.multipaxos.runtime.calls.CommandIntake;
 import dev.multipaxos.runtime.calls.ForwardedProposals;
 import dev.multipaxos.runtime.calls.Forwarder;
+import dev.multipaxos.runtime.calls.GroupServices;
 import dev.multipaxos.runtime.calls.LeaderCalls;
 import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.calls.PendingReads;
@@ -39,6 +40,7 @@ public final class Leadership implements PendingProposals.Target {
             PendingProposals proposals,
             PendingReads reads,
             LeaderCalls leaderCalls,
+            GroupServices services,
             ClientService clients,
             FeatureLevelUpgrade featureLevelUpgrade,
             NodeListener listener,
@@ -123,13 +125,14 @@ public final class Leadership implements PendingProposals.Target {
         terms.update(leads ? TermTracker.tokenOf(current) : 0);
         parts.proposals().termChanged(terms.token());
         parts.intake().termChanged();
-        parts.leaderCalls().leaderChanged(leader);
         publish();
         parts.batcher().clear();
         forwardedProposals.clear();
         parts.proposals().leaderChanged();
         parts.reads().leaderChanged();
         parts.featureLevelUpgrade().leaderChanged();
+        parts.leaderCalls().leaderChanged(leader); // after the batcher is cleared, because it may send commands
+        parts.services().forEach(service -> service.onLeaderChanged(leader));
         if (another) {
             announceLeaderChange();
         }

@@ -1,13 +1,9 @@
 package dev.multipaxos.runtime.leadership;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.core.Ballot;
-import dev.multipaxos.runtime.calls.Call;
-import dev.multipaxos.runtime.calls.CallEvents;
-import dev.multipaxos.runtime.calls.OpenCalls;
-import dev.multipaxos.runtime.loop.Deadlines;
+import dev.multipaxos.runtime.calls.LeaderCall;
+import dev.multipaxos.runtime.calls.LeaderCalls;
 import dev.multipaxos.runtime.loop.RequestBudget;
-import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.metadata.GroupMetadata;
 import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.wire.Command;
@@ -15,6 +11,7 @@ import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.MetadataUpdate;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Proposes updates of the library's metadata (the assigned node ids and the cursors of the change feed) through the
@@ -22,14 +19,12 @@ import java.util.concurrent.CompletableFuture;
  * deduplicated and might be executed more than once. Owned by the event loop.
  */
 public final class MetadataProposer {
-    private static final long RESEND_NANOS = 1_000_000_000;
 
     private final GroupMetadata metadata;
     private final Leadership leadership;
     private final PeerNetwork network;
-    private final OpenCalls open;
+    private final LeaderCalls leaderCalls;
     private final RequestBudget requestBudget;
-    private final TurnClock clock;
     private long lastToken;
 
     /**
@@ -40,16 +35,14 @@ public final class MetadataProposer {
             GroupMetadata metadata,
             Leadership leadership,
             PeerNetwork network,
-            OpenCalls open,
+            LeaderCalls leaderCalls,
             RequestBudget requestBudget,
-            TurnClock clock,
             long seed) {
         this.metadata = metadata;
         this.leadership = leadership;
         this.network = network;
-        this.open = open;
+        this.leaderCalls = leaderCalls;
         this.requestBudget = requestBudget;
-        this.clock = clock;
         this.lastToken = new SplittableRandom(seed).nextLong() >>> 2;
     }
 
@@ -70,50 +63,50 @@ public final class MetadataProposer {
                     new PaxosException.Overloaded("too many calls are pending (Limits.pendingCalls); try again later"));
         }
         Proposal proposal = new Proposal(update.toCommand(++lastToken), deadlineNanos);
-        proposal.begin();
+        leaderCalls.add(proposal);
         return proposal.future();
     }
 
-    private final class Proposal extends Call<Integer> {
-        private final Deadlines.Timer timer = clock.deadlines().timer(this::onWaiting);
+    /** Sends a command to the leader, and returns null, or else returns why that is not possible now. */
+    public @Nullable String send(Command command) {
+        String problem = problem();
+        if (problem.isEmpty()) {
+            leadership.send(command, null);
+        }
+        return problem.isEmpty() ? null : problem;
+    }
+
+    /** {@return why a command that was passed to {@link #send} has not been executed in time} */
+    public String timeoutReason() {
+        return problem().isEmpty() ? "the leader did not commit the request in time" : problem();
+    }
+
+    private final class Proposal extends LeaderCall<Integer> {
         private final Command command;
-        private Ballot sentIn = Ballot.ZERO;
-        private long sentNanos;
 
         Proposal(Command command, long deadlineNanos) {
             super(requestBudget, 0, deadlineNanos);
             this.command = command;
         }
 
-        void begin() {
+        @Override
+        protected void begin() {
             metadata.await(command.sequence(), this::succeed);
-            open.add(this);
-            onWaiting(clock.nowNanos());
         }
 
         @Override
-        public void deliverTo(CallEvents loop) {
-            begin();
+        protected @Nullable String send(int leader) {
+            return MetadataProposer.this.send(command);
         }
 
-        private void onWaiting(long nowNanos) {
-            if (isDone()) {
-                return;
-            }
-            timer.poll();
-            boolean isDue = !leadership.ballot().equals(sentIn) || nowNanos - sentNanos >= RESEND_NANOS;
-            if (isDue && problem().isEmpty()) {
-                sentIn = leadership.ballot();
-                sentNanos = nowNanos;
-                leadership.send(command, null);
-            }
+        @Override
+        protected void end() {
+            metadata.takeWaiter(command.sequence());
         }
 
         @Override
         public void expire() {
-            metadata.takeWaiter(command.sequence());
-            fail(new PaxosException.OutcomeUnknown(
-                    problem().isEmpty() ? "the leader did not commit the request in time" : problem()));
+            fail(new PaxosException.OutcomeUnknown(timeoutReason()));
         }
     }
 }

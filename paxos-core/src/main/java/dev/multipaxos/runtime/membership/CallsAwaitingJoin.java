@@ -3,10 +3,10 @@ package dev.multipaxos.runtime.membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.runtime.calls.Call;
 import dev.multipaxos.runtime.calls.CallEvents;
-import dev.multipaxos.runtime.calls.LeaderCall;
 import dev.multipaxos.runtime.calls.ProposeCall;
 import dev.multipaxos.runtime.calls.ReadCall;
 import dev.multipaxos.runtime.loop.Deadlines;
+import dev.multipaxos.runtime.requests.RequestBridge;
 import java.util.ArrayDeque;
 
 /** Holds the application's commands and reads until {@link AutomaticJoin#mayServe}. Owned by the event loop. */
@@ -22,7 +22,7 @@ public final class CallsAwaitingJoin {
 
     /** Keeps an event if it is a command or a read, and returns whether it did. */
     public boolean hold(Object event) {
-        if (!(event instanceof ProposeCall || event instanceof ReadCall || event instanceof LeaderCall)) {
+        if (!(event instanceof ProposeCall || event instanceof ReadCall || event instanceof RequestBridge.Outgoing)) {
             return false;
         }
         Call<?> call = (Call<?>) event;

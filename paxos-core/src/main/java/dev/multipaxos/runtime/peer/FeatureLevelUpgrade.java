@@ -14,6 +14,7 @@ import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -21,6 +22,7 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -39,16 +41,13 @@ public final class FeatureLevelUpgrade {
     private final int batchBytes;
     private final int frameOverheadBytes;
     private final ClusterFeatureLevels agreed;
-    private final boolean usesEvents;
     private final Handshake handshake;
     private final Supplier<Set<Integer>> connected;
-    private int levelOfTypes; // the highest level that a group type of this host uses
+    private volatile List<Feature> features = List.of(); // the features that the group uses, highest level first
     private FeatureLevels proposed = FeatureLevels.NONE; // The levels proposed since this node became leader.
     private boolean due = true; // Whether a check is due.
     private String waitsFor = "";
     private @Nullable ClusterFeatureLevels ofHosts;
-    private boolean servesRequests;
-    private boolean ordersCommands;
     private LongSupplier instanceId = () -> InstanceId.UNKNOWN;
     private BooleanSupplier hasExecutedProposals = () -> false;
     private boolean hasCaughtUp; // Whether this node leads, and has executed the slots of all earlier leaders.
@@ -60,7 +59,6 @@ public final class FeatureLevelUpgrade {
      * @param batchBytes the size at which this node stops adding commands to a batch
      * @param frameOverheadBytes the maximum number of bytes that a member's frame contains besides the largest value
      * @param agreed the levels recorded in the log
-     * @param usesEvents whether the state machine needs {@link FeatureLevels#EVENTS}
      * @param handshake provides the levels that the other members announced
      * @param connected supplies the reachable members
      */
@@ -69,7 +67,6 @@ public final class FeatureLevelUpgrade {
             int batchBytes,
             int frameOverheadBytes,
             ClusterFeatureLevels agreed,
-            boolean usesEvents,
             Handshake handshake,
             Supplier<Set<Integer>> connected,
             Deadlines deadlines) {
@@ -78,10 +75,12 @@ public final class FeatureLevelUpgrade {
         this.batchBytes = batchBytes;
         this.frameOverheadBytes = frameOverheadBytes;
         this.agreed = agreed;
-        this.usesEvents = usesEvents;
         this.handshake = handshake;
         this.connected = connected;
         deadlines.whileActive(nowNanos -> due = true); // Peers may have announced new levels.
+        if (identity.group() == BootstrapConfig.CATALOG) {
+            features = List.of(Feature.ofHosts(0));
+        }
     }
 
     /** Handles a membership change. */
@@ -100,21 +99,17 @@ public final class FeatureLevelUpgrade {
         ofHosts = catalog;
     }
 
-    /** Declares that the state machine needs {@link FeatureLevels#SERVICES}. */
-    public void wantServices() {
-        servesRequests = true;
+    /** Makes the leader enable a feature as soon as its conditions hold. */
+    public void want(Feature feature) {
+        features = Stream.concat(features.stream(), Stream.of(feature))
+                .distinct()
+                .sorted(Comparator.comparingInt(one -> -one.levels().level()))
+                .toList();
+        due = true;
     }
 
-    /** Makes the leader raise the level to {@link FeatureLevels#ORDER} once all members support it. */
-    public void wantOrder() {
-        ordersCommands = true;
-    }
-
-    /**
-     * Requests a library level for the hosts' catalog. The catalog's leader raises the level once all hosts support it.
-     */
-    public void wantOfHosts(int level) {
-        levelOfTypes = Math.max(levelOfTypes, level);
+    private boolean uses(Feature feature) {
+        return features.contains(feature);
     }
 
     /**
@@ -130,7 +125,7 @@ public final class FeatureLevelUpgrade {
 
     /** {@return whether the state machine is ordered, but the executed log is not} Any thread may call this. */
     boolean lacksOrder() {
-        return ordersCommands && !agreed.now().covers(FeatureLevels.ORDER);
+        return !agreed.now().covers(FeatureLevels.ORDER) && uses(Feature.ORDER);
     }
 
     /**
@@ -138,7 +133,7 @@ public final class FeatureLevelUpgrade {
      * session} Any thread may call this.
      */
     boolean lacksEventsAtStart() {
-        return usesEvents && !agreed.now().covers(FeatureLevels.EVENTS) && hasNoSession();
+        return hasNoSession() && !agreed.now().covers(FeatureLevels.EVENTS) && uses(Feature.EVENTS);
     }
 
     private boolean hasNoSession() {
@@ -233,13 +228,7 @@ public final class FeatureLevelUpgrade {
 
     /**
      * Returns the levels to propose, given the levels that all members support. Every group gets {@link
-     * FeatureLevels#STANDARD}, but events, services and order are enabled only for a state machine that uses them.
-     *
-     * <p>This node's state machine may use events (timers and the ends of sessions) while other members
-     * still run an older state machine that cannot handle them. Events are therefore enabled only after all members
-     * have reached this node's application version. The same applies to {@link FeatureLevels#SERVICES}, and to {@link
-     * FeatureLevels#ORDER} if that level would enable events that the state machine uses. The hosts' catalog uses none
-     * of these features, so it does not wait for an application version.
+     * FeatureLevels#STANDARD}, and each {@link Feature} that it uses once that feature's conditions hold.
      */
     private FeatureLevels wanted(FeatureLevels common, FeatureLevels known) {
         FeatureLevels wanted = common.asRaised();
@@ -247,33 +236,17 @@ public final class FeatureLevelUpgrade {
             wanted = wanted.raisedTo(FeatureLevels.STANDARD);
         }
         boolean hasOwnVersion = common.version() >= identity.levels().version();
-        if (isCatalog() && common.covers(FeatureLevels.HOSTS)) {
-            int level = common.level() >= levelOfTypes ? levelOfTypes : 0;
-            return wanted.raisedTo(FeatureLevels.HOSTS).raisedTo(new FeatureLevels(level, 0, 0, 0));
-        } else if (ordersCommands
-                && common.covers(FeatureLevels.ORDER)
-                && (hasOwnVersion || !usesEvents || known.covers(FeatureLevels.EVENTS))) {
-            return wanted.raisedTo(FeatureLevels.ORDER);
-        } else if (servesRequests && hasOwnVersion && common.covers(FeatureLevels.SERVICES)) {
-            return wanted.raisedTo(FeatureLevels.SERVICES);
+        for (Feature feature : features) {
+            boolean awaitsVersion = switch (feature.awaits()) {
+                case NEVER -> false;
+                case ALWAYS -> true;
+                case FOR_EVENTS -> !known.covers(FeatureLevels.EVENTS) && uses(Feature.EVENTS);
+            };
+            if (common.covers(feature.levels()) && (hasOwnVersion || !awaitsVersion)) {
+                wanted = wanted.raisedTo(feature.levels());
+            }
         }
-        return usesEvents && hasOwnVersion && common.covers(FeatureLevels.EVENTS)
-                ? wanted.raisedTo(FeatureLevels.EVENTS)
-                : wanted;
-    }
-
-    /** {@return the levels of the library that the state machine and its callers depend on} */
-    private FeatureLevels needed() {
-        if (ordersCommands) {
-            return FeatureLevels.ORDER;
-        } else if (servesRequests) {
-            return FeatureLevels.SERVICES;
-        }
-        return usesEvents ? FeatureLevels.EVENTS : FeatureLevels.NONE;
-    }
-
-    private boolean isCatalog() {
-        return identity.group() == BootstrapConfig.CATALOG;
+        return wanted;
     }
 
     /** The level that only permits a raise is no reason for one. */
@@ -298,7 +271,7 @@ public final class FeatureLevelUpgrade {
         FeatureLevels levels =
                 ofHosts == null ? FeatureLevels.NONE : ofHosts.now().raisedTo(FeatureLevels.EVENTS);
         boolean isNew = hasNoSession() && hasCaughtUp();
-        boolean lacksFeature = !known.covers(needed());
+        boolean lacksFeature = features.stream().anyMatch(one -> one.trustsOffline() && !known.covers(one.levels()));
         if (isNew && !(lacksFeature ? handshake.hasAnnounced(member) : handshake.hasMet(member))) {
             FeatureLevels own = identity.levels();
             return levels.raisedTo(new FeatureLevels(own.level(), ofHosts == null ? own.version() : 0, 0, 0));
@@ -340,18 +313,12 @@ public final class FeatureLevelUpgrade {
     }
 
     private String named(FeatureLevels levels) {
-        if (ordersCommands && !levels.covers(FeatureLevels.ORDER)) {
-            return levels + ", and a library that cannot order commands";
-        }
-        FeatureLevels needed = isCatalog()
-                ? FeatureLevels.HOSTS.raisedTo(new FeatureLevels(levelOfTypes, 0, 0, 0))
-                : FeatureLevels.SERVICES;
-        if ((servesRequests || isCatalog()) && !levels.covers(needed)) {
-            return levels + ", and a library below feature level " + needed.level();
-        }
-        return usesEvents && !levels.covers(FeatureLevels.EVENTS)
-                ? levels + ", and a library without timers"
-                : levels + ", and a library of feature level " + levels.level();
+        return levels + ", and a library "
+                + features.stream()
+                        .filter(feature -> !levels.covers(feature.levels()))
+                        .map(Feature::lack)
+                        .findFirst()
+                        .orElse("of feature level " + levels.level());
     }
 
     /** {@return the members that are not known to support this node's levels, with the reasons} */
@@ -374,7 +341,7 @@ public final class FeatureLevelUpgrade {
         Map<Integer, String> missing = raised.covers(identity.levels()) ? Map.of() : blockingMembers();
         String now = missing.toString();
         if (!missing.isEmpty() && !now.equals(waitsFor)) {
-            if (usesEvents && !raised.covers(FeatureLevels.EVENTS) && !hasNoSession()) {
+            if (uses(Feature.EVENTS) && !raised.covers(FeatureLevels.EVENTS) && !hasNoSession()) {
                 LOG.warn("timers and sessionEnded stay disabled until every member is upgraded and running: {}", now);
             }
             LOG.info(

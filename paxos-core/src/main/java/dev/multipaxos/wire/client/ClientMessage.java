@@ -9,6 +9,7 @@ import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.Digest;
 import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.InstanceId;
+import dev.multipaxos.wire.ServiceId;
 import dev.multipaxos.wire.proto.ClientProto;
 import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
 import dev.multipaxos.wire.proto.ClientProto.HostRequest.HostTask;
@@ -56,9 +57,19 @@ public sealed interface ClientMessage {
      *     is given, the member responds when the result changes. After a few seconds without a change, the member
      *     responds with {@link Status#UNKNOWN}
      * @param query the application's bytes, for {@code StateMachine.query}
-     * @param isFeed whether {@code query} is instead an encoded {@link FeedRequest}
+     * @param service the receiver; for any other than the state machine, {@code query} is that service's request
      */
-    record Query(long id, ReadTerms terms, long known, Bytes query, boolean isFeed) implements ClientMessage {
+    record Query(long id, ReadTerms terms, long known, Bytes query, ServiceId service) implements ClientMessage {
+        /** Creates a query from the fields of its frame. */
+        public Query(long id, ReadTerms terms, long known, Bytes query, boolean isFeed) {
+            this(id, terms, known, query, isFeed ? ServiceId.ofFeedField(query) : ServiceId.STATE_MACHINE);
+        }
+
+        /** {@return whether the request travels in the field {@code feed}} */
+        public boolean isFeed() {
+            return !service.equals(ServiceId.STATE_MACHINE);
+        }
+
         /** Creates a query for the state machine. */
         public Query(long id, ReadTerms terms, long known, Bytes query) {
             this(id, terms, known, query, false);

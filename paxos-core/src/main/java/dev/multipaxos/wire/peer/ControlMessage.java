@@ -6,6 +6,7 @@ import dev.multipaxos.wire.ChangeStatus;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.HistoryDigest;
+import dev.multipaxos.wire.ServiceId;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -87,13 +88,12 @@ public sealed interface ControlMessage {
      *
      * @param id the request id, chosen by the sender; a repeated request keeps its id
      * @param payload the request, encoded like a command
-     * @param isFeed whether the request is instead for the change feed. The sender then asks for a part of the feed
-     *     that it lacks
+     * @param service the state machine, or the change feed if the sender asks for a part of the feed that it lacks
      */
-    record ServiceRequest(long id, Bytes payload, boolean isFeed) implements ControlMessage {
+    record ServiceRequest(long id, Bytes payload, ServiceId service) implements ControlMessage {
         /** Creates a request for the state machine. */
         public ServiceRequest(long id, Bytes payload) {
-            this(id, payload, false);
+            this(id, payload, ServiceId.STATE_MACHINE);
         }
     }
 
@@ -102,12 +102,12 @@ public sealed interface ControlMessage {
      *
      * @param id the request id
      * @param status the outcome, which determines the meaning of the payload
-     * @param isFeed whether the request was for the change feed
+     * @param service the service that the request was for
      */
-    record ServiceResponse(long id, Status status, Bytes payload, boolean isFeed) implements ControlMessage {
+    record ServiceResponse(long id, Status status, Bytes payload, ServiceId service) implements ControlMessage {
         /** Creates a response of the state machine. */
         public ServiceResponse(long id, Status status, Bytes payload) {
-            this(id, status, payload, false);
+            this(id, status, payload, ServiceId.STATE_MACHINE);
         }
 
         /** The outcome of a request. */

@@ -4,6 +4,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Parser;
 import dev.multipaxos.wire.Body;
 import dev.multipaxos.wire.HeaderFields;
+import dev.multipaxos.wire.ServiceId;
 import dev.multipaxos.wire.peer.ControlMessage.ServiceRequest;
 import dev.multipaxos.wire.peer.ControlMessage.ServiceResponse;
 import dev.multipaxos.wire.proto.PeerProto;
@@ -25,7 +26,7 @@ final class ServiceFields {
                 PeerHead.SERVICE_REQUEST_FIELD_NUMBER,
                 PeerProto.ServiceRequest.newBuilder()
                         .setId(request.id())
-                        .setFeed(request.isFeed())
+                        .setFeed(request.service().equals(ServiceId.FEED))
                         .setBodyBytes(request.payload().length())
                         .build());
     }
@@ -41,15 +42,19 @@ final class ServiceFields {
                 PeerHead.SERVICE_RESPONSE_FIELD_NUMBER,
                 PeerProto.ServiceResponse.newBuilder()
                         .setId(response.id())
-                        .setFeed(response.isFeed())
+                        .setFeed(response.service().equals(ServiceId.FEED))
                         .setBodyBytes(response.payload().length())
                         .setStatus(status)
                         .build());
     }
 
+    private static ServiceId service(boolean isFeed) {
+        return isFeed ? ServiceId.FEED : ServiceId.STATE_MACHINE;
+    }
+
     static ServiceRequest readRequest(CodedInputStream in, Body body) throws IOException {
         PeerProto.ServiceRequest request = HeaderFields.readMessage(in, REQUEST);
-        return new ServiceRequest(request.getId(), body.take(request.getBodyBytes()), request.getFeed());
+        return new ServiceRequest(request.getId(), body.take(request.getBodyBytes()), service(request.getFeed()));
     }
 
     static ServiceResponse readResponse(CodedInputStream in, Body body) throws IOException {
@@ -62,6 +67,7 @@ final class ServiceFields {
             default ->
                 throw HeaderFields.bad("a service response with the unknown status " + response.getStatusValue());
         };
-        return new ServiceResponse(response.getId(), status, body.take(response.getBodyBytes()), response.getFeed());
+        return new ServiceResponse(
+                response.getId(), status, body.take(response.getBodyBytes()), service(response.getFeed()));
     }
 }

@@ -46,15 +46,30 @@ class FeatureLevelUpgradeTest {
     }
 
     private FeatureLevelUpgrade featureLevelUpgrade(FeatureLevels own) {
-        return new FeatureLevelUpgrade(
-                identity(1, 1, own),
-                64 << 10,
-                260 << 10,
-                agreed,
+        return withEvents(
                 usesEvents,
-                handshake,
-                () -> Set.copyOf(connected),
-                loop.deadlines());
+                new FeatureLevelUpgrade(
+                        identity(1, 1, own),
+                        64 << 10,
+                        260 << 10,
+                        agreed,
+                        handshake,
+                        () -> Set.copyOf(connected),
+                        loop.deadlines()));
+    }
+
+    private FeatureLevelUpgrade upgradeOf(NodeIdentity identity, ClusterFeatureLevels known, boolean events) {
+        return withEvents(
+                events,
+                new FeatureLevelUpgrade(
+                        identity, 1, 1, known, handshake, () -> Set.copyOf(connected), loop.deadlines()));
+    }
+
+    private static FeatureLevelUpgrade withEvents(boolean events, FeatureLevelUpgrade upgrade) {
+        if (events) {
+            upgrade.want(Feature.EVENTS);
+        }
+        return upgrade;
     }
 
     private void connectPeer(int node, long life, FeatureLevels levels) {
@@ -143,21 +158,12 @@ class FeatureLevelUpgradeTest {
     void timers_are_enabled_once_the_leader_uses_them_and_all_members_run_the_leaders_versions() {
         ClusterFeatureLevels known = new ClusterFeatureLevels(1, new FeatureLevels(FeatureLevels.KNOWN, 9, 0, 0));
         FeatureLevels own = new FeatureLevels(FeatureLevels.KNOWN, 3, 0, 0);
-        FeatureLevelUpgrade idle = new FeatureLevelUpgrade(
-                identity(1, 1, own), 1, 1, known, false, handshake, () -> Set.copyOf(connected), loop.deadlines());
-        FeatureLevelUpgrade featureLevelUpgrade = new FeatureLevelUpgrade(
-                identity(1, 1, own), 1, 1, known, true, handshake, () -> Set.copyOf(connected), loop.deadlines());
+        FeatureLevelUpgrade idle = upgradeOf(identity(1, 1, own), known, false);
+        FeatureLevelUpgrade featureLevelUpgrade = upgradeOf(identity(1, 1, own), known, true);
         connectPeer(2, 1, own);
         connectPeer(3, 1, new FeatureLevels(FeatureLevels.EVENTS.level() - 1, 2, 0, 0));
-        FeatureLevelUpgrade sameVersion = new FeatureLevelUpgrade(
-                identity(1, 1, new FeatureLevels(FeatureLevels.KNOWN, 2, 0, 0)),
-                1,
-                1,
-                known,
-                true,
-                handshake,
-                () -> connected,
-                loop.deadlines());
+        FeatureLevelUpgrade sameVersion =
+                upgradeOf(identity(1, 1, new FeatureLevels(FeatureLevels.KNOWN, 2, 0, 0)), known, true);
         assertThat(next(sameVersion))
                 .as("the library on node 3 does not support timers")
                 .isEqualTo(new FeatureLevels(1, 2, 0, 0));
@@ -177,11 +183,9 @@ class FeatureLevelUpgradeTest {
         ClusterFeatureLevels known = new ClusterFeatureLevels(1, FeatureLevels.SERVICES);
         known.raise("The test", FeatureLevels.EVENTS);
         NodeIdentity own = identity(1, 1, FeatureLevels.SERVICES);
-        FeatureLevelUpgrade idle =
-                new FeatureLevelUpgrade(own, 1, 1, known, true, handshake, () -> connected, loop.deadlines());
-        FeatureLevelUpgrade serving =
-                new FeatureLevelUpgrade(own, 1, 1, known, false, handshake, () -> connected, loop.deadlines());
-        serving.wantServices();
+        FeatureLevelUpgrade idle = upgradeOf(own, known, true);
+        FeatureLevelUpgrade serving = upgradeOf(own, known, false);
+        serving.want(Feature.SERVICES);
         connectPeer(2, 1, FeatureLevels.SERVICES);
         assertThat(next(serving)).as("node 3 is offline").isEqualTo(FeatureLevels.NONE);
         connectPeer(3, 1, FeatureLevels.BOUND_STORES);
@@ -208,7 +212,7 @@ class FeatureLevelUpgradeTest {
     void request_services_are_not_enabled_until_all_members_run_the_leaders_application_version() {
         FeatureLevels own = new FeatureLevels(FeatureLevels.SERVICES.level(), 2, 0, 0);
         FeatureLevelUpgrade serving = featureLevelUpgrade(own);
-        serving.wantServices();
+        serving.want(Feature.SERVICES);
         connectPeer(2, 1, own);
         connectPeer(3, 1, new FeatureLevels(FeatureLevels.SERVICES.level(), 1, 0, 0));
         assertThat(next(serving)).isEqualTo(new FeatureLevels(1, 1, 0, 0));

@@ -81,10 +81,12 @@ class ArchitectureTest {
                     "journal",
                     "peer",
                     "calls",
+                    "requests",
                     "snapshot",
                     "environment",
                     "startup",
                     "leadership",
+                    "locks.service",
                     "feed",
                     "membership",
                     "group",
@@ -215,6 +217,34 @@ class ArchitectureTest {
                 .beFreeOfCycles()
                 .ignoreDependency(alwaysTrue(), JavaClass.Predicates.resideInAPackage(API))
                 .ignoreDependency(alwaysTrue(), named("a public value type", PUBLIC_VALUE_TYPES))
+                .check(library);
+    }
+
+    @Test
+    void the_path_of_a_command_does_not_know_the_services_of_a_group() {
+        DescribedPredicate<JavaClass> path = JavaClass.Predicates.resideInAnyPackage(
+                        RUNTIME + ".calls", RUNTIME + ".leadership", RUNTIME + ".peer")
+                .or(
+                        DescribedPredicate.describe(
+                                "are the event loop or its dispatchers",
+                                type -> type.getName()
+                                        .matches(
+                                                ".*\\.group\\.(EventLoop|EventDispatcher|PeerMessageDispatcher|LoopParts)\\b.*")));
+        noClasses()
+                .that(path)
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(RUNTIME + ".locks..", RUNTIME + ".feed", RUNTIME + ".requests", API + ".wire.locks")
+                .orShould()
+                .dependOnClassesThat()
+                .haveSimpleNameStartingWith("Feed")
+                .orShould()
+                .accessTargetWhere(DescribedPredicate.describe(
+                        "it names a service",
+                        access -> access.getTargetOwner().getName().startsWith(API + ".wire")
+                                && Set.of("FEED", "isFeed", "ofFeedField").contains(access.getName())))
+                .orShould()
+                .accessField(API + ".wire.ServiceId", "LOCKS")
                 .check(library);
     }
 

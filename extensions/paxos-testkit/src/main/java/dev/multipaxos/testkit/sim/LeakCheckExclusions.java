@@ -48,6 +48,7 @@ final class LeakCheckExclusions {
             storage.journal.Trimmer keepBytes
             # threads, sizes, and resources that are kept for reuse
             runtime.group.AdminService handlers
+            runtime.calls.GroupServices services
             PaxosNode$Builder *
             runtime.config.MemberOptions *
             runtime.calls.Batcher grownBytesMax slotsInFlightMax
@@ -130,7 +131,7 @@ final class LeakCheckExclusions {
             runtime.leadership.Leadership leader
             runtime.calls.Forwarder senders
             runtime.calls.LeaderCalls leader
-            runtime.calls.ServiceRequestHandler disconnections
+            runtime.requests.ServiceRequestHandler disconnections
             runtime.group.PeerMessageDispatcher sender
             runtime.node.NodeEnvironment port
             runtime.calls.ClientQueries members
@@ -147,7 +148,7 @@ final class LeakCheckExclusions {
             runtime.peer.Handshake lagging storages
             runtime.peer.KnownStorage *
             runtime.peer.PeerGate connected
-            runtime.peer.FeatureLevelUpgrade others
+            runtime.peer.FeatureLevelUpgrade features others
             runtime.snapshot.SnapshotReceiver avoided offers
             runtime.snapshot.SnapshotSender lastServed
             transport.netty.server.InboundConnections lastClient open peers

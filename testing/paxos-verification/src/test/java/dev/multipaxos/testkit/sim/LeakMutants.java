@@ -26,7 +26,7 @@ final class LeakMutants {
                         "chunk.bytes());\n        }\n    }",
                         "chunk.bytes() - 1);\n        }\n    }"),
                 runtime(
-                        "calls/ClientQueries",
+                        "calls/ClientRequest",
                         "QUERY_KEEPS_A_BYTE",
                         "a client's query leaks one byte of the request budget",
                         "taken.leave(1, bytes);",

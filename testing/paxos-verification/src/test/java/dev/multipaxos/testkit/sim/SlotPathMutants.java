@@ -91,7 +91,8 @@ final class SlotPathMutants {
                                 "return true;")
                         .foundBy(TEST + "a_lost_proposal_is_resent"),
                 Mutant.runtime(
-                                "group/CommandTimer", "STEADY_GROUP_MISSES_DEADLINE",
+                                "group/CommandTimer",
+                                "STEADY_GROUP_MISSES_DEADLINE",
                                 "a command of a group on the fast path does not fail when its deadline passes",
                                 "proposals.isIdle() ? Long.MAX_VALUE : proposals.nanosToDeadline(nowNanos)",
                                 "Long.MAX_VALUE")

@@ -1,4 +1,4 @@
-package dev.multipaxos.runtime.calls;
+package dev.multipaxos.runtime.requests;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.multipaxos.Codec;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.calls.CallEvents;
+import dev.multipaxos.runtime.calls.LeaderCalls;
+import dev.multipaxos.runtime.calls.LeaderLink;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.SteppedLoop;
@@ -22,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Tests when node 1 sends its requests to the leader, and how it limits the requests of other members. */
-class LeaderCallsTest {
+class RequestBridgeTest {
 
     private static final long DEADLINE_NANOS = 10 * LeaderCalls.RETRY_NANOS;
     private static final long FIRST_ID = 101;
@@ -50,17 +53,21 @@ class LeaderCallsTest {
     };
 
     private final SteppedLoop loop = new SteppedLoop();
-    private final ServiceRequestHandler requests = new ServiceRequestHandler(
+    private final LeaderCalls calls = new LeaderCalls(1, leader -> LeaderLink.UNMEASURED, loop.deadlines());
+    private final RequestBridge requests = new RequestBridge(
+            1,
             new ServiceRequestHandler.Parts(
                     peers, mailbox, budget, applyTasks::add, (request, requester) -> served.add(request), () -> 100),
+            calls,
             loop.deadlines(),
-            DEADLINE_NANOS);
-    private final LeaderCalls calls =
-            new LeaderCalls(1, peers, requests, mailbox, loop, loop.deadlines(), FIRST_ID - 1);
+            node -> false,
+            DEADLINE_NANOS,
+            FIRST_ID - 1);
 
     private CompletableFuture<String> call() {
         assertThat(budget.enter(1, PAYLOAD.length())).isTrue();
-        LeaderCall<String> call = new LeaderCall<>(budget, PAYLOAD, Codec.utf8(), loop.nanoTime() + DEADLINE_NANOS);
+        RequestBridge.Outgoing<String> call =
+                requests.new Outgoing<>(budget, PAYLOAD, Codec.utf8(), loop.nanoTime() + DEADLINE_NANOS);
         calls.add(call);
         return call.future();
     }
@@ -70,7 +77,7 @@ class LeaderCallsTest {
     }
 
     private void respond(int from, Status status) {
-        calls.onResponse(from, new ServiceResponse(FIRST_ID, status, PAYLOAD));
+        requests.onResponse(from, new ServiceResponse(FIRST_ID, status, PAYLOAD));
     }
 
     @Test
@@ -97,7 +104,7 @@ class LeaderCallsTest {
         CompletableFuture<String> call = call();
 
         Bytes why = Bytes.utf8("not a valid request to a SQL database, or one from a later version of paxos-sql");
-        calls.onResponse(2, new ServiceResponse(FIRST_ID, Status.FAILED, why));
+        requests.onResponse(2, new ServiceResponse(FIRST_ID, Status.FAILED, why));
 
         assertThatThrownBy(() -> call.getNow("")).cause().matches(ErrorCode.UNSUPPORTED::isAttachedTo);
     }
@@ -154,8 +161,8 @@ class LeaderCallsTest {
 
     @Test
     void the_requests_of_members_count_against_the_pending_request_limit_until_they_expire() {
-        requests.onRequest(2, new ServiceRequest(7, PAYLOAD), loop.nanoTime());
-        requests.onRequest(3, new ServiceRequest(8, PAYLOAD), loop.nanoTime());
+        requests.onRequest(2, new ServiceRequest(7, PAYLOAD));
+        requests.onRequest(3, new ServiceRequest(8, PAYLOAD));
         assertThat(sent).containsExactly(new ServiceResponse(8, Status.OVERLOADED, Bytes.EMPTY));
         assertThat(applyTasks).hasSize(1);
 

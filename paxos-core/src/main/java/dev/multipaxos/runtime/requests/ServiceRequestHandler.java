@@ -1,6 +1,8 @@
-package dev.multipaxos.runtime.calls;
+package dev.multipaxos.runtime.requests;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.calls.CallEvents;
+import dev.multipaxos.runtime.calls.ClientRequest;
 import dev.multipaxos.runtime.execution.EncodedService;
 import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.LoopEvent;
@@ -38,11 +40,6 @@ public final class ServiceRequestHandler {
 
         /** Sends a message, and returns false if it was dropped immediately. */
         boolean send(int to, ControlMessage message);
-
-        /** {@return the link to a member that leads} */
-        default LeaderLink link(int leader) {
-            return LeaderLink.UNMEASURED;
-        }
     }
 
     /**
@@ -73,14 +70,14 @@ public final class ServiceRequestHandler {
      *
      * @param timeoutNanos how long the service may take to respond before the request is abandoned
      */
-    public ServiceRequestHandler(Parts parts, Deadlines deadlines, long timeoutNanos) {
+    ServiceRequestHandler(Parts parts, Deadlines deadlines, long timeoutNanos) {
         this.expiry = deadlines.expiryTimer(this::abandonOverdue);
         this.parts = parts;
         this.timeoutNanos = timeoutNanos;
     }
 
     /** Accepts a member's request, or responds that this node is overloaded. */
-    public void onRequest(int from, ServiceRequest message, long nowNanos) {
+    void onRequest(int from, ServiceRequest message, long nowNanos) {
         int bytes = message.payload().length();
         if (parts.requestBudget().enter(1, bytes)) {
             Request request = new Request(from, message.id(), bytes, nowNanos + timeoutNanos);
@@ -97,12 +94,12 @@ public final class ServiceRequestHandler {
         return disconnections.computeIfAbsent(node, unused -> new CompletableFuture<>());
     }
 
-    public void onConnected(int node) {
+    void onConnected(int node) {
         disconnections.computeIfPresent(node, (unused, last) -> last.isDone() ? null : last);
     }
 
     /** Handles the end of a connection, and forgets the ended connections of all removed members. */
-    public void onDisconnected(int node, IntPredicate isRemoved) {
+    void onDisconnected(int node, IntPredicate isRemoved) {
         disconnection(node).complete(null);
         disconnections.entrySet().removeIf(last -> last.getValue().isDone() && isRemoved.test(last.getKey()));
     }
@@ -120,7 +117,8 @@ public final class ServiceRequestHandler {
      * {@return why a request or response cannot be sent to a member; null if it fits into a frame} Any thread may call
      * this.
      */
-    public @Nullable String sizeProblem(String what, Bytes payload) {
+    @Nullable
+    String sizeProblem(String what, Bytes payload) {
         int most = parts.payloadBytesMax().getAsInt();
         return payload.length() <= most
                 ? null
@@ -159,7 +157,7 @@ public final class ServiceRequestHandler {
     }
 
     /** Abandons all requests, because the node is stopping. */
-    public void abandonAll() {
+    void abandonAll() {
         open.forEach(this::abandon);
         open.clear();
     }
@@ -203,7 +201,7 @@ public final class ServiceRequestHandler {
 
         @Override
         public void reject(String why) {
-            end(Status.FAILED, ClientQueries.clipped(why));
+            end(Status.FAILED, ClientRequest.clipped(why));
         }
 
         @Override

@@ -1,16 +1,22 @@
-package dev.multipaxos.runtime.leadership;
+package dev.multipaxos.runtime.locks.service;
 
-import dev.multipaxos.core.Ballot;
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.calls.Call;
 import dev.multipaxos.runtime.calls.CallEvents;
+import dev.multipaxos.runtime.calls.GroupService;
+import dev.multipaxos.runtime.calls.LeaderCall;
 import dev.multipaxos.runtime.calls.OpenCalls;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
+import dev.multipaxos.runtime.leadership.MetadataProposer;
 import dev.multipaxos.runtime.locks.GroupLocks;
 import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.spi.Authorizer.Action;
 import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.ServiceId;
 import dev.multipaxos.wire.locks.LockCall;
 import dev.multipaxos.wire.locks.LockReply;
 import dev.multipaxos.wire.locks.LockRequest;
@@ -19,28 +25,26 @@ import dev.multipaxos.wire.locks.LockResponse;
 import dev.multipaxos.wire.locks.LockUpdate;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the requests to a group's lock table, for this member and its clients. A command belongs to no client session,
  * so it does not wait for the caller's other commands. It is resent until this member has executed it, which is safe
- * for all lock commands. Owned by the event loop, except for {@link #serve}.
+ * for all lock commands. Owned by the event loop, except for {@link #decode} and its result.
  */
-public final class LockService {
+public final class LockService implements GroupService {
     /** {@code requestBudget} is a budget that the application's calls do not use. */
     public record Parts(
             GroupLocks locks,
             ClusterFeatureLevels levels,
-            Leadership leadership,
             MetadataProposer metadata,
-            OpenCalls open,
             Deadlines deadlines,
             Mailbox<? extends CallEvents> mailbox,
             RequestBudget requestBudget,
             TimeSource time) {}
 
-    private static final long RESEND_NANOS = 1_000_000_000;
-
     private final Parts parts;
+    private final OpenCalls polls;
     private final long clusterId;
     private final boolean isRestored;
     private final long startNanos;
@@ -54,6 +58,7 @@ public final class LockService {
      */
     public LockService(Parts parts, long clusterId, boolean isRestored, long seed) {
         this.parts = parts;
+        this.polls = new OpenCalls(parts.deadlines(), parts.mailbox());
         this.clusterId = clusterId;
         this.isRestored = isRestored;
         this.startNanos = parts.time().nanoTime();
@@ -61,13 +66,30 @@ public final class LockService {
         parts.locks().useClock(parts.time()::nanoTime);
     }
 
-    /**
-     * Serves a call. For a query, the caller has already waited until this member is up to date, as for a linearizable
-     * read. Any thread may call this.
-     *
-     * @return a future that completes on any thread of the node, and fails only if the member stops
-     */
-    public CompletableFuture<LockResponse> serve(LockCall call, long deadlineNanos) {
+    @Override
+    public ServiceId id() {
+        return ServiceId.LOCKS;
+    }
+
+    @Override
+    public Request decode(Bytes request) {
+        LockCall call = LockCall.of(request);
+        boolean isCommand = call != null && call.isCommand();
+        return new Request(
+                isCommand ? Action.PROPOSE : Action.READ,
+                !isCommand,
+                false,
+                deadlineNanos -> call == null // The request is from a later version.
+                        ? CompletableFuture.completedFuture(LockResponse.NOT_ENABLED.encode())
+                        : serve(call, deadlineNanos).thenApply(LockResponse::encode));
+    }
+
+    @Override
+    public void stop(StopReason stopReason) {
+        polls.failAll(stopReason);
+    }
+
+    private CompletableFuture<LockResponse> serve(LockCall call, long deadlineNanos) {
         LockRequest request = call.request();
         if (call.isCommand()) {
             return parts.requestBudget().enter(1, 0, true) ? start(new Proposal(request, deadlineNanos)) : overloaded();
@@ -118,14 +140,11 @@ public final class LockService {
     }
 
     /** A command that waits for its execution. */
-    private final class Proposal extends Call<LockResponse> {
+    private final class Proposal extends LeaderCall<LockResponse> {
         private final LockRequest request;
-        private final Deadlines.Timer timer = parts.deadlines().timer(this::onWaiting);
         // From this time on, a caller is told that locks are not enabled. At the deadline, it would no longer listen.
         private final long explainNanos;
         private long id;
-        private Ballot sentIn = Ballot.ZERO;
-        private long sentNanos;
         private boolean wasEnabled; // when the command was last sent
 
         Proposal(LockRequest request, long deadlineNanos) {
@@ -135,44 +154,42 @@ public final class LockService {
         }
 
         @Override
-        public void deliverTo(CallEvents loop) {
+        protected void begin() {
             id = ++lastId;
             parts.locks().awaitReply(id, reply -> succeed(LockResponse.of(reply)));
-            parts.open().add(this);
-            onWaiting(parts.time().nanoTime());
         }
 
-        private void onWaiting(long nowNanos) {
-            if (isDone()) {
-                return;
+        /** Sends the command even before locks are enabled, because an earlier version enables them only then. */
+        @Override
+        protected @Nullable String send(int leader) {
+            wasEnabled = isEnabled();
+            if (isRefused(parts.time().nanoTime())) {
+                succeed(LockResponse.NOT_ENABLED);
+                return "locks are not enabled";
             }
-            timer.poll();
-            if (!parts.metadata().problem().isEmpty()) {
-                return;
-            }
-            Ballot ballot = parts.leadership().ballot();
-            boolean isEnabled = isEnabled();
-            if (!isEnabled && nowNanos - explainNanos >= 0) {
-                end(LockResponse.NOT_ENABLED);
-            } else if (!ballot.equals(sentIn) || isEnabled != wasEnabled || nowNanos - sentNanos >= RESEND_NANOS) {
-                sentIn = ballot;
-                sentNanos = nowNanos;
-                wasEnabled = isEnabled;
-                LockUpdate update =
-                        new LockUpdate(request, clusterId, parts.time().currentTimeMillis());
-                parts.leadership().send(update.toCommand(id), null);
-            }
+            LockUpdate update = new LockUpdate(request, clusterId, parts.time().currentTimeMillis());
+            return parts.metadata().send(update.toCommand(id));
+        }
+
+        private boolean isRefused(long nowNanos) {
+            return !isEnabled()
+                    && nowNanos - explainNanos >= 0
+                    && parts.metadata().problem().isEmpty();
+        }
+
+        @Override
+        protected boolean isOutdated(long nowNanos) {
+            return isEnabled() != wasEnabled || isRefused(nowNanos);
+        }
+
+        @Override
+        protected void end() {
+            parts.locks().forget(id);
         }
 
         @Override
         public void expire() {
-            String problem = parts.metadata().problem();
-            end(LockResponse.failed(problem.isEmpty() ? "the leader did not commit the request in time" : problem));
-        }
-
-        private void end(LockResponse response) {
-            parts.locks().forget(id);
-            succeed(response);
+            succeed(LockResponse.failed(parts.metadata().timeoutReason()));
         }
     }
 
@@ -190,7 +207,7 @@ public final class LockService {
         public void deliverTo(CallEvents loop) {
             id = ++lastId;
             parts.locks().awaitHolder(id, request.name(), holder -> succeed(LockResponse.of(holder)));
-            parts.open().add(this);
+            polls.add(this);
             if (parts.locks().query(request).token() != request.number()) {
                 expire();
             }

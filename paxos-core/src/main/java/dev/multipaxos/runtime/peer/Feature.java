@@ -1,0 +1,53 @@
+package dev.multipaxos.runtime.peer;
+
+import dev.multipaxos.wire.FeatureLevels;
+
+/**
+ * A feature that a group enables by raising its level, and only if it uses the feature.
+ *
+ * @param levels what all members must support
+ * @param awaits the condition on the application's version
+ * @param trustsOffline whether an offline member counts with what it last announced, while the group lacks the feature
+ * @param lack describes a library without the feature
+ */
+public record Feature(FeatureLevels levels, Awaits awaits, boolean trustsOffline, String lack) {
+
+    /** When a feature must wait until all members run this node's version of the application, or a later one. */
+    public enum Awaits {
+        NEVER,
+        ALWAYS,
+        /** The feature's level includes events, so it waits if it would enable events that the state machine uses. */
+        FOR_EVENTS
+    }
+
+    /** Timers and the ends of sessions. An older state machine could not handle them. */
+    public static final Feature EVENTS = new Feature(FeatureLevels.EVENTS, Awaits.ALWAYS, true, "without timers");
+
+    public static final Feature SERVICES =
+            new Feature(FeatureLevels.SERVICES, Awaits.ALWAYS, true, below(FeatureLevels.SERVICES));
+
+    public static final Feature ORDER =
+            new Feature(FeatureLevels.ORDER, Awaits.FOR_EVENTS, true, "that cannot order commands");
+
+    /** {@return the feature of a host's catalog that gives all hosts at least this level, such as a group type needs} */
+    public static Feature ofHosts(int level) {
+        FeatureLevels levels = FeatureLevels.HOSTS.raisedTo(new FeatureLevels(level, 0, 0, 0));
+        return new Feature(levels, Awaits.NEVER, false, below(levels));
+    }
+
+    // The generated methods would slow down the start (docs/decisions/0099).
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof Feature feature && lack.equals(feature.lack) && awaits == feature.awaits;
+    }
+
+    @Override
+    public int hashCode() {
+        return lack.hashCode();
+    }
+
+    private static String below(FeatureLevels levels) {
+        return "below feature level " + levels.level();
+    }
+}
