@@ -45,26 +45,6 @@ public final class StartTimes {
         }
     }
 
-    private static final class Counter implements StateMachine<Long, Long> {
-        private long count;
-
-        @Override
-        public Long apply(Context at, Long delta) {
-            count += delta;
-            return count;
-        }
-
-        @Override
-        public Snapshot snapshot() {
-            long captured = count;
-            return out -> new DataOutputStream(out).writeLong(captured);
-        }
-
-        @Override
-        public void restore(InputStream in) throws IOException {
-            count = new DataInputStream(in).readLong();
-        }
-    }
 
     /** The times of one run: until the last {@code start()} has returned, and until the first write is acknowledged. */
     private record Times(long startedNanos, long writtenNanos) {}

@@ -67,8 +67,8 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
      */
     private static final long POLL_MILLIS = 50;
 
-    /** The number of polls between two checks of the free space while the journal is idle. */
-    private static final int POLLS_PER_SPACE_CHECK = 20;
+    /** The interval between two checks of the free space while the journal is idle. */
+    private static final long SPACE_CHECK_MILLIS = 1_000;
 
     /**
      * The largest backlog that the loop writes itself. A larger backlog takes too long to copy and sync. The limit does
@@ -90,9 +90,8 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
     private final ReentrantLock writeLock = new ReentrantLock();
     // The following fields are guarded by the write lock.
     private final List<Task> taken = new ArrayList<>();
-    private boolean idle = true; // there was no write since the storage was last notified that it is idle
+    private volatile boolean idle = true; // there was no write since the storage was last notified that it is idle
     private boolean quiet = true; // the loop has not written since the journal thread's last check
-    private int idlePolls; // the number of checks since the storage was last notified that it is idle
     private boolean broken; // the journal thread has failed and left its write incomplete
 
     private volatile long writingSinceNanos; // 0 if no write is in progress
@@ -216,6 +215,10 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
                 return false;
             }
             Thread.interrupted(); // a callback may have left the interrupt flag set, which would close the file
+            if (idle) {
+                idle = false;
+                tasks.wakeUp(); // The journal thread must notice if this write blocks.
+            }
             tasks.takeUnpublished(taken);
             hasSlowTask = false;
             if (failure != null || broken) {
@@ -246,7 +249,7 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
 
     @Override
     public boolean step() throws StorageException {
-        boolean more = tasks.await(POLL_MILLIS);
+        boolean more = tasks.await(idle ? SPACE_CHECK_MILLIS : POLL_MILLIS);
         acquireWriteLock();
         try {
             if (hasWork()) {
@@ -289,7 +292,7 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
     private void checkIdle() throws StorageException {
         if (!quiet) {
             quiet = true;
-        } else if (!idle || ++idlePolls >= POLLS_PER_SPACE_CHECK) {
+        } else {
             idle();
         }
     }
@@ -332,7 +335,6 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
         writer.idle();
         writingSinceNanos = 0;
         idle = true;
-        idlePolls = 0;
     }
 
     private void wakeLoopIf(boolean moreIsDurable) {
