@@ -9,7 +9,7 @@ import java.util.List;
  * {@code with} methods to change a setting. {@link PaxosNode.Builder#start} validates all settings together.
  *
  * @param tick the interval at which the protocol's clock advances; the other durations are rounded up to whole ticks.
- *     The range is 1 ms to 1 s, and the default is 10 ms. A shorter tick wakes the node's thread more often, and a
+ *     The range is 1 ms to 1 s, and the default is 10 ms. A shorter tick wakes a busy node more often, and a
  *     longer tick makes the other durations coarser
  * @param heartbeat the interval between the heartbeats of an idle leader. A lost message is also resent after this
  *     interval. The range is one tick to 1 minute, and the default is 50 ms. A shorter interval causes more messages,
