@@ -26,6 +26,7 @@ module dev.multipaxos {
             dev.multipaxos.transport.netty;
     exports dev.multipaxos.session to
             dev.multipaxos.locks,
+            dev.multipaxos.testkit,
             dev.multipaxos.transport.netty;
     exports dev.multipaxos.util to
             dev.multipaxos.live,

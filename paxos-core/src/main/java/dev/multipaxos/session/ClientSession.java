@@ -12,14 +12,8 @@ import org.jspecify.annotations.Nullable;
  * The client side of a session ({@code docs/internals/protocol.md} §10). A session lets the members detect a client's
  * duplicate commands. This class tracks whether a session exists, and the session's pending calls, which are numbered
  * from 1. The pending sequence numbers must lie within a window of fixed size, because members reject commands that are
- * further ahead. After a session is lost, a new session may be opened, and numbering restarts.
- *
- * <p>This class contains only the logic that members and remote clients share. The two differ in how they learn what
- * happened to a command. A member ({@code PendingProposals}) learns the outcome of a command from its own log, on the
- * apply thread. To open a session, the member sends a session request (an {@code OPEN} command) to the leader. The
- * member cannot know whether an unanswered request was lost or is still in the leader's queue, so it retries with
- * increasing backoff. A remote client ({@code CommandCalls}) has one thread and one connection, and that connection
- * notifies the client of each rejected message.
+ * further ahead. After a session is lost, a new session may be opened, and numbering restarts. A
+ * {@link SessionSender} drives the session.
  *
  * <p>An instance is owned by one thread, but other threads may call the methods whose documentation allows it. The
  * thread that removes a call from the pending calls must complete that call.

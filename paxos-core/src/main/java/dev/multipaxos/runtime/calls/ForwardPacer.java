@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.calls;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks which forwarded commands have reached the leader, and limits those that are still in transit. A command that
@@ -27,18 +28,26 @@ final class ForwardPacer {
     private final ByteWindow window = new ByteWindow(INITIAL_BYTES);
     private final ArrayDeque<Flight> flights = new ArrayDeque<>(0);
     private long bytes;
-    private boolean isUsed;
+    private @Nullable ProposeCall<?> lastLoose; // the last command that is not yet part of a flight
+    private long looseBytes;
     private Set<Long> confirmed = Set.of(); // the ids of the pending forwards for which the leader has sent a receipt
 
-    void onSent(ProposeCall<?> last, long sentBytes, long nowNanos) {
-        flights.add(new Flight(last, nowNanos, sentBytes, bytes));
-        bytes += sentBytes;
-        isUsed = true;
+    void onSent(ProposeCall<?> call, long sentBytes, long nowNanos) {
+        lastLoose = call;
+        looseBytes += sentBytes;
+        if (looseBytes >= FLIGHT_BYTES) {
+            endFlight(nowNanos);
+        }
     }
 
-    /** {@return whether commands have been forwarded to the current leader} */
-    boolean isUsed() {
-        return isUsed;
+    /** Makes a flight of the commands that were sent since the last flight. Each turn must end with this method. */
+    void endFlight(long nowNanos) {
+        if (lastLoose != null) {
+            flights.add(new Flight(lastLoose, nowNanos, looseBytes, bytes));
+            bytes += looseBytes;
+            lastLoose = null;
+            looseBytes = 0;
+        }
     }
 
     void confirm(long forward) {
@@ -120,7 +129,6 @@ final class ForwardPacer {
         window.reset();
         flights.clear();
         bytes = 0;
-        isUsed = false;
         confirmed = Set.of();
     }
 }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The local application's pending proposals. They go through the node's ordinary session, except for {@link
  * PriorityCalls}, whose session is created on demand. This class passes each event to the sessions that it concerns;
- * {@link SessionProposals} describes the methods. Owned by the event loop.
+ * {@link MemberPort} describes the methods. Owned by the event loop.
  */
 public final class PendingProposals {
 
@@ -34,9 +34,9 @@ public final class PendingProposals {
         void send(Command command, @Nullable ProposeCall<?> call);
     }
 
-    private final SessionProposals ordinary;
-    private final LongFunction<SessionProposals> priorityFactory;
-    private @Nullable SessionProposals priority;
+    private final MemberPort ordinary;
+    private final LongFunction<MemberPort> priorityFactory;
+    private @Nullable MemberPort priority;
 
     /**
      * Creates an instance without an open session.
@@ -53,11 +53,11 @@ public final class PendingProposals {
             long retryNanos,
             SessionRules rules,
             long nowNanos) {
-        this.ordinary = new SessionProposals(session, nonces, retryNanos, rules, nowNanos);
-        this.priorityFactory = now -> new SessionProposals(session.addPriority(), nonces, retryNanos, rules, now);
+        this.ordinary = new MemberPort(session, nonces, retryNanos, rules, nowNanos);
+        this.priorityFactory = now -> new MemberPort(session.addPriority(), nonces, retryNanos, rules, now);
     }
 
-    private SessionProposals of(ProposeCall<?> call) {
+    private MemberPort of(ProposeCall<?> call) {
         if (!call.isPriority()) {
             return ordinary;
         } else if (priority == null) {
@@ -68,7 +68,7 @@ public final class PendingProposals {
         return priority;
     }
 
-    private void forEach(Consumer<SessionProposals> action) {
+    private void forEach(Consumer<MemberPort> action) {
         if (priority != null) {
             action.accept(priority);
         }
@@ -102,7 +102,7 @@ public final class PendingProposals {
     }
 
     public void shrink() {
-        forEach(SessionProposals::shrink);
+        forEach(MemberPort::shrink);
     }
 
     public void add(ProposeCall<?> call) {
@@ -145,15 +145,15 @@ public final class PendingProposals {
     }
 
     public void leaderChanged() {
-        forEach(SessionProposals::leaderChanged);
+        forEach(MemberPort::leaderChanged);
     }
 
     public void sendAgain() {
-        forEach(SessionProposals::sendAgain);
+        forEach(MemberPort::sendAgain);
     }
 
     public void onConnected() {
-        forEach(SessionProposals::onConnected);
+        forEach(MemberPort::onConnected);
     }
 
     /** Like {@link #retry(long, LeaderLink)}, without measurements of the link. */

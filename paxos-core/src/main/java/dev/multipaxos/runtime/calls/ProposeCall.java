@@ -7,8 +7,8 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.VersionRequirement;
 import dev.multipaxos.runtime.loop.RequestBudget;
-import dev.multipaxos.session.OverloadRule;
 import dev.multipaxos.session.PriorityCalls;
+import dev.multipaxos.session.SessionCall;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <R> the result type
  */
-public final class ProposeCall<R> extends Call<R> implements OverloadRule.Call {
+public final class ProposeCall<R> extends Call<R> implements SessionCall {
 
     /** The progress of a command toward the log. */
     enum Stage {
@@ -122,13 +122,14 @@ public final class ProposeCall<R> extends Call<R> implements OverloadRule.Call {
     /** Fails the call because its command will not be submitted again. An earlier submission may still be executed. */
     void withdraw(String why) {
         fail(
-                submissions > 0
+                mayHaveBeenApplied(Evidence.NONE)
                         ? new PaxosException.OutcomeUnknown(
                                 "the command may be executed, but is not sent again: " + why)
                         : new PaxosException.NotExecuted("the command was refused: " + why));
     }
 
-    Bytes payload() {
+    @Override
+    public Bytes payload() {
         return payload;
     }
 
@@ -150,20 +151,12 @@ public final class ProposeCall<R> extends Call<R> implements OverloadRule.Call {
     }
 
     @Override
-    public long timeoutNanos() {
-        return deadlineNanos() - queuedNanos;
-    }
-
-    @Override
     public long budgetRefusals() {
         return requestBudget().refusals();
     }
 
-    /**
-     * Assigns the command's sequence number. This number ensures that the command is executed only once, however often
-     * it is sent.
-     */
-    void numbered(long inSession, long number) {
+    @Override
+    public void numbered(long inSession, long number) {
         session = inSession;
         sequence = number;
     }
@@ -217,8 +210,8 @@ public final class ProposeCall<R> extends Call<R> implements OverloadRule.Call {
         sentNanos = sinceNanos;
     }
 
-    /** Marks the command for immediate resending. Copies that were sent earlier may still be executed. */
-    void markForResend() {
+    @Override
+    public void markForResend() {
         stage = Stage.HERE;
         forward = 0;
         held = false;
@@ -265,7 +258,13 @@ public final class ProposeCall<R> extends Call<R> implements OverloadRule.Call {
         return stage == Stage.AWAY;
     }
 
-    int submissions() {
+    @Override
+    public boolean isUnsent() {
+        return stage == Stage.HERE && !isDone();
+    }
+
+    @Override
+    public int submissions() {
         return submissions;
     }
 
@@ -277,9 +276,9 @@ public final class ProposeCall<R> extends Call<R> implements OverloadRule.Call {
         return sentNanos;
     }
 
-    /** {@return whether the command may be sent now} */
-    boolean maySend(long nowNanos) {
-        return !held || notBeforeNanos - nowNanos <= 0;
+    @Override
+    public long pauseLeftNanos(long nowNanos) {
+        return held ? notBeforeNanos - nowNanos : 0;
     }
 
     // ---- completion
@@ -294,7 +293,7 @@ public final class ProposeCall<R> extends Call<R> implements OverloadRule.Call {
         skipped = true;
     }
 
-    /** {@return whether the command may have been executed without this node knowing} */
+    @Override
     public boolean mayBeInSkippedSlots() {
         return skipped;
     }
@@ -339,7 +338,7 @@ public final class ProposeCall<R> extends Call<R> implements OverloadRule.Call {
      * session no longer exists. If this node has skipped slots by installing a snapshot, the outcome is unknown.
      */
     void expireSession() {
-        if (skipped) {
+        if (mayHaveBeenApplied(Evidence.LOG_FOLLOWED)) {
             fail(new PaxosException.SessionExpired(
                     "session " + session
                             + " of this node expired while the node was so far behind that it installed a snapshot;"
@@ -356,7 +355,7 @@ public final class ProposeCall<R> extends Call<R> implements OverloadRule.Call {
 
     @Override
     public void expire() {
-        if (submissions > 0) {
+        if (mayHaveBeenApplied(Evidence.NONE)) {
             fail(new PaxosException.OutcomeUnknown(
                     "no result before the deadline: the command was sent to a leader and may be executed,"
                             + " now or later"));

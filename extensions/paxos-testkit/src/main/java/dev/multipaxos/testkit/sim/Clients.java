@@ -31,6 +31,7 @@ final class Clients {
     private final AgedReads agedReads;
     private final long callsMax;
     private long attemptedCalls;
+    private boolean hasEmbeddedCallers = true;
 
     /** A pending call at a member. It must complete by {@code dueMicros}, unless the member is paused at that time. */
     record Open(
@@ -56,9 +57,24 @@ final class Clients {
         }
     }
 
+    /** Removes the remote clients, before the run begins. */
+    void keepOnlyEmbedded() {
+        remote.clear();
+    }
+
+    /**
+     * Removes the random calls at members, before the run begins. Some faults and the final checks still call members,
+     * but a failure of such a call counts as an unknown outcome.
+     */
+    void keepOnlyRemote() {
+        hasEmbeddedCallers = false;
+    }
+
     void plan() {
         remote.forEach(RemoteClient::plan);
-        planCall();
+        if (hasEmbeddedCallers) {
+            planCall();
+        }
     }
 
     private void planCall() {
@@ -211,7 +227,11 @@ final class Clients {
         } else if (failure instanceof PaxosException.SessionExpired) {
             observer.hit(Situation.SESSION_LOST);
         }
-        simulation.load().ended(id, result, failure);
+        if (failure instanceof PaxosException && !hasEmbeddedCallers) {
+            simulation.load().unknown(id);
+        } else {
+            simulation.load().ended(id, result, failure);
+        }
     }
 
     /** Permanently disconnects the remote clients. */
@@ -236,10 +256,11 @@ final class Clients {
             super(
                     simulation,
                     simulation.load(),
+                    0,
                     new Pace(
                             4 * swarm.proposalMicros(),
                             4L * swarm.parameters().electionTicks() * Swarm.TICK_MICROS,
-                            swarm.sessions().window()),
+                            swarm.sessions()),
                     random,
                     name);
         }
@@ -259,13 +280,8 @@ final class Clients {
         }
 
         @Override
-        Consistency consistency(long frame) {
-            return swarm.consistency(frame);
-        }
-
-        @Override
-        int hostedGroup() {
-            return 0;
+        Consistency consistency(long call) {
+            return swarm.consistency(call);
         }
     }
 }

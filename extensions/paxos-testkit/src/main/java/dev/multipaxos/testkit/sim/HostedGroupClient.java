@@ -17,7 +17,8 @@ final class HostedGroupClient extends RemoteClient {
         super(
                 world,
                 group.load,
-                new Pace(PAUSE_MICROS_MAX, world.elections(2).toNanos() / 1_000, SessionRules.STANDARD.window()),
+                group.checker.id,
+                new Pace(PAUSE_MICROS_MAX, world.elections(2).toNanos() / 1_000, SessionRules.STANDARD),
                 world.random.split(),
                 FIRST_ID);
         this.world = world;
@@ -36,13 +37,8 @@ final class HostedGroupClient extends RemoteClient {
     }
 
     @Override
-    Consistency consistency(long frame) {
+    Consistency consistency(long call) {
         return Consistency.LINEARIZABLE;
-    }
-
-    @Override
-    int hostedGroup() {
-        return group.checker.id;
     }
 
     /**

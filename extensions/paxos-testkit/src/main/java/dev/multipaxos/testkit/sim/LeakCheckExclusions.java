@@ -168,15 +168,14 @@ final class LeakCheckExclusions {
             runtime.membership.JoinHistory joins members nonMembers waiting
             runtime.membership.MemberChanges beingAdded
             # flow control: limits, predicted sizes and event counts. Reserved bytes and calls must return to zero.
-            transport.netty.client.ResponseBudget limit largeResponses lostConnections
-            transport.netty.client.ResponseWindow limit peak generation recentBytes suspectedBytes
-            transport.netty.client.ResponseWindow seenLostConnections seenLargeResponses
+            session.ResponseBudget limit largeResponses lostConnections
+            session.ResponseWindow limit peak generation recentBytes suspectedBytes
+            session.ResponseWindow seenLostConnections seenLargeResponses
             # cumulative counters
             runtime.calls.Callbacks taken
             transport.netty.client.Callbacks taken
-            transport.netty.client.CommandCalls openingFrame resentFrom
-            transport.netty.client.CommandCalls executedSequence
-            transport.netty.client.SubmitPacer bytesMax lastSequence
+            session.ClientPort executedSequence
+            session.SubmitPacer bytesMax lastSequence
             transport.netty.client.Servers members
             transport.netty.client.connect.Reachability gateways histories
             transport.netty.client.GroupClient queued
@@ -205,7 +204,8 @@ final class LeakCheckExclusions {
             # the current digest interval of the log
             runtime.execution.DigestAccumulator *
             # the progress of a caller's session, and the leader's measurements of results
-            runtime.calls.SessionProposals earliestDeadline openings resentFrom term
+            runtime.calls.MemberPort roomBytes term
+            session.SessionSender openings resentFrom
             session.KeepAliveSchedule acknowledgedBytes resultBytes seenBytes
             session.ResendWindow contiguousBelow endSequence initialSize startFloor
             transport.netty.client.GroupClient sessions

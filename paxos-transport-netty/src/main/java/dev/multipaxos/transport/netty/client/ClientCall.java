@@ -7,8 +7,10 @@ import dev.multipaxos.Freshness;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.service.ConnectionPin;
-import dev.multipaxos.session.OverloadRule;
+import dev.multipaxos.session.Delivery;
 import dev.multipaxos.session.PriorityCalls;
+import dev.multipaxos.session.RemoteCall;
+import dev.multipaxos.session.ResponseWindow;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 import dev.multipaxos.wire.Digest;
 import dev.multipaxos.wire.PeerText;
@@ -23,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <R> the result type
  */
-public final class ClientCall<R> extends PendingCall<R> implements OverloadRule.Call {
+public final class ClientCall<R> extends PendingCall<R> implements RemoteCall {
 
     /**
      * What a call asks for.
@@ -87,25 +89,11 @@ public final class ClientCall<R> extends PendingCall<R> implements OverloadRule.
     private boolean hasCausedStop;
     private final Codec<R> results;
 
-    /** A command's sequence number in the session; 0 until one is assigned. */
-    private long sequence;
-    /** The id of the last frame that carried the call; 0 if that frame was refused. */
-    private long frame;
-    /** Whether the call is in flight. If not, it must be sent or resent. */
-    private boolean inFlight;
-    /** How often the call was sent without being refused. While this number is 0, the call cannot take effect. */
-    private int submissions;
-
-    /** The flow-control window that counts the call while it is in flight; otherwise null. */
-    private @Nullable ResponseWindow window;
-
-    private int windowGeneration;
+    private final Delivery delivery = new Delivery();
     private int tries;
 
     private boolean isUnconfirmed;
     private long unconfirmedSinceNanos;
-    private long queuedNanos;
-    private long sentNanos;
     private volatile boolean unwanted;
 
     private @Nullable Bytes result;
@@ -156,18 +144,19 @@ public final class ClientCall<R> extends PendingCall<R> implements OverloadRule.
         return ReadTerms.of(freshness.consistency().name(), freshness.afterSlot(), freshness.ageNanos());
     }
 
-    void queued(long now) {
-        queuedNanos = now;
+    @Override
+    public Delivery delivery() {
+        return delivery;
     }
 
     @Override
-    public long queuedNanos() {
-        return queuedNanos;
+    public Bytes payload() {
+        return payload;
     }
 
     @Override
-    public long timeoutNanos() {
-        return deadlineNanos - queuedNanos;
+    public long deadlineNanos() {
+        return deadlineNanos;
     }
 
     public boolean isWatch() {
@@ -187,15 +176,7 @@ public final class ClientCall<R> extends PendingCall<R> implements OverloadRule.
 
     @Override
     public boolean mayTakeEffect() {
-        return isCommand() && submissions > 0;
-    }
-
-    /**
-     * Assigns the command's sequence number, which prevents duplicate execution no matter how often the command is
-     * sent.
-     */
-    void numbered(long number) {
-        sequence = number;
+        return isCommand() && mayHaveBeenApplied(Evidence.NONE);
     }
 
     /**
@@ -206,31 +187,17 @@ public final class ClientCall<R> extends PendingCall<R> implements OverloadRule.
         return isWatch() || isFeed();
     }
 
-    private void leaveWindow() {
-        if (window != null) {
-            window.leave(windowGeneration);
-            window = null;
-        }
-    }
-
     @Override
     void end(@Nullable Throwable why) {
         endAttempt();
         super.end(why);
     }
 
-    /** Records that the call was sent. */
+    /** Records that a query was sent. */
     void markSent(long inFrame, long nowNanos, ResponseWindow through) {
         endAttempt();
-        if (!isLongPoll()) {
-            window = through;
-            windowGeneration = through.enter();
-        }
-        frame = inFrame;
-        inFlight = true;
-        submissions++;
+        delivery.onSent(inFrame, nowNanos, isLongPoll() ? null : through);
         tries++;
-        sentNanos = nowNanos;
     }
 
     /**
@@ -250,7 +217,7 @@ public final class ClientCall<R> extends PendingCall<R> implements OverloadRule.
      * first report pins the connection, except for calls that only wait there (feeds, locks) or have their own pin.
      */
     void markRunning(long nowNanos, ConnectionPin.@Nullable Anchor anchor) {
-        sentNanos = nowNanos;
+        delivery.restartTimeout(nowNanos);
         if (runningPin == null && pin == null && !isFeed()) {
             runningPin = new ConnectionPin();
             runningPin.attach(anchor);
@@ -261,11 +228,11 @@ public final class ClientCall<R> extends PendingCall<R> implements OverloadRule.
     boolean isRunning(long nowNanos, long timeoutNanos) {
         return runningPin != null
                 && !Objects.requireNonNull(connection).isClosed()
-                && ConnectionActivity.waitedNanos(connection, sentNanos, nowNanos) <= timeoutNanos;
+                && ConnectionActivity.waitedNanos(connection, sentNanos(), nowNanos) <= timeoutNanos;
     }
 
     private void endAttempt() {
-        leaveWindow();
+        delivery.leaveWindow();
         if (runningPin != null) {
             runningPin.release();
             runningPin = null;
@@ -275,6 +242,7 @@ public final class ClientCall<R> extends PendingCall<R> implements OverloadRule.
     /** Ends a query with a member's response, or returns false if the query must be retried. */
     boolean endWith(ClientMessage.QueryResult response, int hostedGroup) {
         if (response.status() == ClientMessage.Status.OK) {
+            delivery.onResponse(response.payload().length());
             succeed(response.payload(), hostedGroup, response.slot());
         } else if (response.status() == ClientMessage.Status.QUERY_FAILED) {
             String why = PeerText.oneLine(response.payload().toUtf8());
@@ -290,35 +258,10 @@ public final class ClientCall<R> extends PendingCall<R> implements OverloadRule.
         return hasEnded();
     }
 
-    /** Records that the last submission was refused and will never take effect. */
+    /** Records that a query must be sent again. */
     void refused() {
         endAttempt();
-        inFlight = false;
-        frame = 0;
-        submissions--;
-    }
-
-    /** Marks the call for resending after no response arrived. The last submission may still take effect. */
-    void lost() {
-        inFlight = false;
-        leaveWindow();
-    }
-
-    @Override
-    public long sequence() {
-        return sequence;
-    }
-
-    long frame() {
-        return frame;
-    }
-
-    boolean isInFlight() {
-        return inFlight;
-    }
-
-    public int submissions() {
-        return submissions;
+        delivery.onRefused();
     }
 
     /**
@@ -330,13 +273,13 @@ public final class ClientCall<R> extends PendingCall<R> implements OverloadRule.
         tries = 0;
     }
 
-    /** {@return the number of times the call was sent, including refused submissions} */
+    /** {@return the number of times a query was sent, including refused submissions} */
     public int tries() {
         return tries;
     }
 
     long sentNanos() {
-        return sentNanos;
+        return delivery.sentNanos();
     }
 
     /** Abandons the call, which then ends soon. May be called from any thread. */
@@ -354,24 +297,14 @@ public final class ClientCall<R> extends PendingCall<R> implements OverloadRule.
         return Digest.of(Objects.requireNonNull(result));
     }
 
-    /**
-     * Ends the call with a result.
-     *
-     * @param encoded the encoded result
-     * @param hostedGroup the {@linkplain Route#hostedGroup group} that responded
-     * @param slot the slot that the server reported with the result. Any member that has executed this slot has a state
-     *     at least as new as the result. The slot is 0 if the server runs an earlier version that does not report it
-     */
-    void succeed(Bytes encoded, int hostedGroup, long slot) {
+    @Override
+    public void succeed(Bytes encoded, int hostedGroup, long slot) {
         if (!hasEnded()) {
             Bookmark bookmark = request.bookmark();
             if (bookmark != null && hostedGroup != 0) {
                 bookmark.inGroup(hostedGroup).raise(slot); // Hosts always report the slot.
             } else if (bookmark != null) {
                 bookmark.raise(slot == 0 ? Long.MAX_VALUE : slot);
-            }
-            if (window != null) {
-                window.onResponse(encoded.length());
             }
             result = encoded;
             end(null);

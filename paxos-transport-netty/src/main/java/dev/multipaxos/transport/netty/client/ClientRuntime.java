@@ -1,6 +1,7 @@
 package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.session.ClientPort;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.util.OutOfLine;
 import dev.multipaxos.wire.ErrorCode;
@@ -165,7 +166,7 @@ public final class ClientRuntime {
     /** Moves the pending calls to another runtime. A command that may be in the log fails instead. */
     void moveCallsTo(ClientRuntime other) {
         Predicate<ClientCall<?>> moves = call -> {
-            call.lost();
+            call.markForResend();
             if (call.mayTakeEffect()) {
                 call.fail(new PaxosException.OutcomeUnknown(
                         "the command was sent and may be executed, but its connection was closed"));
@@ -316,9 +317,9 @@ public final class ClientRuntime {
      */
     public void close(Runnable done) {
         failAll();
-        Set<CommandCalls> closing = new HashSet<>();
+        Set<ClientPort<ClientCall<?>>> closing = new HashSet<>();
         for (GroupClient group : cluster.groups()) {
-            for (CommandCalls session : group.sessions()) {
+            for (ClientPort<ClientCall<?>> session : group.sessions()) {
                 Runnable onSessionClosed = () -> {
                     if (closing.remove(session) && closing.isEmpty()) {
                         done.run();

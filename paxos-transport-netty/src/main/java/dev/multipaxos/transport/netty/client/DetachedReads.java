@@ -30,8 +30,8 @@ public final class DetachedReads {
     boolean offer(ClientCall<?> read) {
         boolean isRunning = isRunning(read);
         if (isRunning) {
-            read.lost();
-            reads.put(read.frame(), read);
+            read.markForResend();
+            reads.put(read.delivery().frame(), read);
         }
         return isRunning;
     }

@@ -1,11 +1,15 @@
 package dev.multipaxos.transport.netty.client;
 
+import dev.multipaxos.Limits;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.session.ClientPort;
 import dev.multipaxos.session.PriorityCalls;
+import dev.multipaxos.session.ResponseWindow;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 import dev.multipaxos.wire.client.ClientMessage;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -25,10 +29,10 @@ public final class GroupClient {
     private final @Nullable MembersCalls membershipCalls;
 
     /** The commands of the ordinary session. */
-    private CommandCalls commands;
+    private ClientPort<ClientCall<?>> commands;
 
     /** All sessions. The session of the {@link PriorityCalls} comes first, and exists only after such a call. */
-    private List<CommandCalls> sessions;
+    private List<ClientPort<ClientCall<?>>> sessions;
 
     /** The number of calls that have been queued for the leader. */
     private long queued;
@@ -57,16 +61,26 @@ public final class GroupClient {
         restartWait();
     }
 
-    private CommandCalls newSession(Locator locator, Connector connector, boolean isPriority) {
+    private ClientPort<ClientCall<?>> newSession(Locator locator, Connector connector, boolean isPriority) {
         ResponseWindow window = ResponseWindow.forCommands(connector.responses(), this::send);
-        return new CommandCalls(locator.leader(), connector.frames(), window, isPriority, connector.nanoTime());
+        ClientPort.Settings settings = new ClientPort.Settings(
+                isPriority ? PriorityCalls.WINDOW : Limits.SESSION_WINDOW,
+                isPriority,
+                connector.retryNanos(),
+                GroupClient::nonce);
+        return new ClientPort<>(locator.leader(), connector.frames(), window, settings, connector.nanoTime());
     }
 
-    public List<CommandCalls> sessions() {
+    /** A nonce is negative, so that it cannot be mistaken for a session id, which is positive. */
+    private static long nonce() {
+        return ThreadLocalRandom.current().nextLong() | Long.MIN_VALUE;
+    }
+
+    public List<ClientPort<ClientCall<?>>> sessions() {
         return sessions;
     }
 
-    private boolean anySession(Predicate<CommandCalls> test) {
+    private boolean anySession(Predicate<ClientPort<ClientCall<?>>> test) {
         return test.test(commands) || (sessions.size() > 1 && test.test(sessions.get(0)));
     }
 
@@ -77,7 +91,7 @@ public final class GroupClient {
 
     /** {@return whether a command or a keep-alive is pending} */
     public boolean hasCommands() {
-        return anySession(session -> !session.isEmpty() || session.isRenewing());
+        return anySession(session -> !session.sender().isIdle() || session.isRenewing());
     }
 
     /** {@return the reads that go to the leader, if the group has a leader} */
@@ -172,7 +186,7 @@ public final class GroupClient {
         commands.add(call, connector.nanoTime());
     }
 
-    private CommandCalls prioritySession() {
+    private ClientPort<ClientCall<?>> prioritySession() {
         if (sessions.size() == 1 || isIdle(sessions.get(0))) {
             sessions = List.of(newSession(locator, connector, true), commands);
         }
@@ -209,8 +223,8 @@ public final class GroupClient {
     }
 
     private boolean sendCommands(long now) {
-        for (CommandCalls session : sessions) {
-            if (!session.send(now)) {
+        for (ClientPort<ClientCall<?>> session : sessions) {
+            if (!session.flush(now)) {
                 return false;
             }
         }
@@ -248,13 +262,13 @@ public final class GroupClient {
 
     /** Requeues the calls in flight to the presumed leader, because they may have been lost. */
     public void onLost() {
-        sessions.forEach(CommandCalls::onLost);
+        sessions.forEach(ClientPort::onLost);
         queries.onLost();
     }
 
     /** Handles the loss of the connection to the presumed leader. */
     public void onDisconnected() {
-        sessions.forEach(CommandCalls::onDisconnected);
+        sessions.forEach(ClientPort::onDisconnected);
         queries.onLost();
     }
 
@@ -292,13 +306,11 @@ public final class GroupClient {
 
     /** Marks timed-out commands for resending, and tries another member if the leader does not respond at all. */
     void onTime(long now) {
-        long retryNanos = connector.retryNanos();
         if (commands.owesAcknowledgement()) {
             beginWait();
         }
-        for (CommandCalls session : sessions) {
-            session.onTime(now, retryNanos);
-            session.window().onTime(now);
+        for (ClientPort<ClientCall<?>> session : sessions) {
+            session.onTime(now);
         }
         detachedReads.onTime();
         queryWindow.onTime(now);
@@ -329,7 +341,12 @@ public final class GroupClient {
     void expire(long now) {
         shortestLeftNanos = Long.MAX_VALUE;
         Predicate<ClientCall<?>> expires = call -> expire(call, now, locator.leader());
-        sessions.forEach(session -> session.removeIf(expires));
+        for (ClientPort<ClientCall<?>> session : sessions) {
+            session.sender().expire(now);
+            if (!session.sender().isIdle()) {
+                shortestLeftNanos = Math.min(shortestLeftNanos, session.sender().nanosToDeadline(now));
+            }
+        }
         queries.removeIf(expires);
         detachedReads.removeIf(expires);
         locator.removeDivertedIf(expires);
@@ -347,17 +364,11 @@ public final class GroupClient {
             }
             return false;
         }
-        PaxosException refusal = call.isCommand() ? sessionOf(call).refusal() : null;
-        if (call.mayTakeEffect()) {
-            call.fail(new PaxosException.OutcomeUnknown(
-                    "no response before the deadline: the command was sent and may be executed, now or"
-                            + " later. Last error: " + route.lastError()));
-        } else if (refusal != null) {
-            call.fail(refusal);
+        if (call.isCommand()) { // The locator has diverted it.
+            sessionOf(call).expire(call);
         } else {
-            long slot = call.isCommand() ? 0 : call.terms(route.hostedGroup()).afterSlot();
+            long slot = call.terms(route.hostedGroup()).afterSlot();
             call.fail(new PaxosException.Unavailable("no response before the deadline"
-                    + (call.isCommand() ? "; the command was not executed and will not be" : "")
                     + (slot == 0 ? "" : "; the bookmark requires slot " + slot + ", and is valid only in its own group")
                     + ". Last error: " + route.lastError()));
         }
@@ -380,15 +391,15 @@ public final class GroupClient {
             }
             return call.position <= mark;
         };
-        sessions.forEach(session -> session.removeIf(fails));
+        sessions.forEach(session -> session.sender().removeIf(fails));
         queries.removeIf(fails);
-        sessions.forEach(CommandCalls::endRenewal);
+        sessions.forEach(ClientPort::endRenewal);
     }
 
     /** Fails the calls for the leader that cannot have taken effect, because no server has room for the client. */
     public void failWithoutRoom(String lastError) {
         Predicate<ClientCall<?>> fails = call -> !call.mayTakeEffect() && failWithoutRoom(call, lastError);
-        sessions.forEach(session -> session.removeIf(fails));
+        sessions.forEach(session -> session.sender().removeIf(fails));
         queries.removeIf(fails);
     }
 
@@ -417,7 +428,7 @@ public final class GroupClient {
 
     /** Removes the commands and reads for which the predicate returns true. It must end or move those calls. */
     void removeIf(Predicate<ClientCall<?>> ends) {
-        sessions.forEach(session -> session.removeIf(ends));
+        sessions.forEach(session -> session.sender().removeIf(ends));
         queries.removeIf(ends);
         nearestReads.removeIf(ends);
         detachedReads.removeIf(ends);
@@ -426,12 +437,12 @@ public final class GroupClient {
 
     // ---- the session
 
-    private CommandCalls sessionOf(ClientCall<?> call) {
+    private ClientPort<ClientCall<?>> sessionOf(ClientCall<?> call) {
         return call.isPriority ? sessions.get(0) : commands;
     }
 
-    private boolean isIdle(CommandCalls session) {
-        return session.isEmpty() && session.isSilent(connector.nanoTime(), connector.idleNanos());
+    private boolean isIdle(ClientPort<ClientCall<?>> session) {
+        return session.sender().isIdle() && session.isSilent(connector.nanoTime(), connector.idleNanos());
     }
 
     private void replaceOrdinarySession() {
@@ -441,10 +452,9 @@ public final class GroupClient {
 
     /** Starts a keep-alive if one is due, and returns whether it did. Like a call, it is retried until it succeeds. */
     boolean renewIfDue(long now) {
-        boolean isSilent = commands.isSilent(now, connector.idleNanos());
-        boolean isOverdue = commands.isOverdue(now, connector.idleNanos());
+        boolean isDue = commands.sender().needsRenewal(now, connector.idleNanos());
         boolean isWanted = locator.keepsSession() || !isIdle(commands);
-        if (!isWanted || !(isSilent || isOverdue)) {
+        if (!isWanted || !isDue) {
             return false;
         }
         beginWait();
@@ -457,7 +467,7 @@ public final class GroupClient {
      * other pending commands fail. Such commands exist only if the group was removed.
      */
     public void abandonSession() {
-        List<CommandCalls> old = sessions;
+        List<ClientPort<ClientCall<?>>> old = sessions;
         commands = newSession(locator, connector, false);
         sessions = List.of(commands);
         Predicate<ClientCall<?>> moves = call -> {
@@ -469,7 +479,7 @@ public final class GroupClient {
             }
             return true;
         };
-        old.forEach(session -> session.removeIf(moves));
+        old.forEach(session -> session.sender().removeIf(moves));
         onSessionAbandoned();
     }
 

@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty.client;
 
+import dev.multipaxos.session.ClientPort;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 import dev.multipaxos.util.Backoff;
 
@@ -12,7 +13,7 @@ import dev.multipaxos.util.Backoff;
  */
 final class LeaderSilence {
     /** The longest timeout, and the longest wait for a slow leader, in retry intervals. */
-    static final int RETRY_FACTOR_MAX = 16;
+    private static final int RETRY_FACTOR_MAX = ClientPort.RETRY_FACTOR_MAX;
 
     private enum Probe {
         NONE,

@@ -52,7 +52,7 @@ public abstract class PendingCall<T> extends ClientFuture<T> {
         }
     }
 
-    void fail(Throwable why) {
+    public void fail(Throwable why) {
         end(Objects.requireNonNull(why));
     }
 

@@ -96,7 +96,7 @@ class ClientSessionEndTest {
         }
         client.loop.runFor(ofMillis(500));
         if (flight == Flight.REFUSED) {
-            client.loop.runUntil(() -> !call.isInFlight(), ofMillis(1));
+            client.loop.runUntil(call::isUnsent, ofMillis(1));
         }
         assertThat(call).isNotDone();
         assertThat(cluster.executions(COMMAND)).isEqualTo(flight.wasExecuted() ? 1 : 0);

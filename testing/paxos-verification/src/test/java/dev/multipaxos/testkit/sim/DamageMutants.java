@@ -121,13 +121,13 @@ final class DamageMutants {
                         "a node leads although it cannot store new values",
                         "parts.driver().handle(new Input.MayLead(may));",
                         "parts.driver().handle(new Input.MayLead(true));"),
-                runtime(
-                                "calls/SessionProposals",
+                Mutant.session(
+                                "SessionSender",
                                 "REFUSED_THOUGH_IT_LEFT",
                                 "when the disk is full, a call is reported as not executed although its command has"
                                         + " already been sent",
-                                "call.submissions() == 0 && session.take(",
-                                "session.take(")
+                                "isRefused = !call.mayHaveBeenApplied(Evidence.NONE);",
+                                "isRefused = true;")
                         .foundBy(
                                 "runtime.calls.PendingProposalsTest.a_full_disk_fails_only_the_calls_that_have_not_been_sent"),
                 runtime(

@@ -143,20 +143,20 @@ final class FlowMutants {
                                 "refuser.accept(entry);\n        urgent.add(entry);")
                         .foundBy(OVERLOAD
                                 + "a_refused_command_is_never_applied_although_frames_are_lost_and_leaders_change"),
-                Mutant.runtime(
-                                "calls/SessionProposals",
+                Mutant.session(
+                                "SessionSender",
                                 "RETRY_IS_OVERLOADED",
                                 "a command fails as overloaded although an earlier copy may be in the log",
-                                "if (call.submissions() > 0) {\n            call.holdUntil(",
-                                "if (false) {\n            call.holdUntil(")
+                                "if (call.mayHaveBeenApplied(Evidence.NONE)) {\n            resend(",
+                                "if (false) {\n            resend(")
                         .foundBy(OVERLOAD
                                 + "a_refused_command_is_never_applied_although_frames_are_lost_and_leaders_change"),
-                Mutant.netty(
-                                "client/CommandCalls",
+                Mutant.session(
+                                "ClientPort",
                                 "CLIENT_RETRY_IS_OVERLOADED",
                                 "a client reports a refused retry as overloaded although the first copy is in the log",
-                                "case OVERLOADED -> {\n                if (onlyTry) {",
-                                "case OVERLOADED -> {\n                if (true) {")
+                                "sender.onOverloaded(call, LEADER_OVERLOADED);",
+                                "sender.fail(call, new PaxosException.Overloaded(LEADER_OVERLOADED));")
                         .foundBy("transport.netty.OverloadedRetryTest."
                                 + "a_command_whose_first_copy_is_in_the_log_outlasts_the_refusal_of_its_retry"),
                 Mutant.session(

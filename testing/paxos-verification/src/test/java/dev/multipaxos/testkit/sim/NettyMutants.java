@@ -5,8 +5,8 @@ import static dev.multipaxos.testkit.sim.Mutant.netty;
 import java.util.List;
 
 /**
- * Bugs in the production client and transport. The simulation does not run this code, because it has its own client and
- * transport.
+ * Bugs in the production client and transport, which tests on real connections must catch. Of this code, the simulation
+ * runs only the sender of commands.
  */
 final class NettyMutants {
 
@@ -19,38 +19,32 @@ final class NettyMutants {
 
     static List<Mutant> all() {
         return List.of(
-                netty(
-                                "client/ClientCall",
+                Mutant.session(
+                                "Delivery",
                                 "LOST_CALL_COUNTS_AS_REFUSED",
                                 "a client forgets that it has sent a command when it loses its connection",
-                                "void lost() {\n" + "        inFlight = false;",
-                                """
-                                void lost() {
-                                        submissions--;
-                                        inFlight = false;\
-                                """)
+                                "void onLost() {",
+                                "void onLost() { submissions--;")
                         .foundBy(FAULTY_NETWORK),
-                netty(
-                                "client/CommandCalls",
+                Mutant.session(
+                                "ClientPort",
                                 "RESENT_UNDER_ANOTHER_NUMBER",
                                 "a client resends a command with a new sequence number after it loses its connection",
+                                "sender.resendAll();",
                                 """
-                                call.lost();
-                                            resend = true;
-                                        });
-                                """,
-                                """
-                                session.remove(call);
-                                            waiting.add(call);
-                                        });
+                                sender.forgetOpenings();
+                                session.forEach(call -> {
+                                    session.remove(call);
+                                    sender.overload().unnumbered().add(call);
+                                });
                                 """)
                         .foundBy(FAULTY_NETWORK),
-                netty(
-                                "client/ClientCall",
+                Mutant.session(
+                                "ClientPort",
                                 "SENT_ONCE_IS_NEVER_SENT",
                                 "a command that was sent once is reported as not executed when it times out",
-                                "return isCommand() && submissions > 0;",
-                                "return isCommand() && submissions > 1;")
+                                "if (call.mayHaveBeenApplied(Evidence.NONE)) {",
+                                "if (call.submissions() > 1) {")
                         .foundBy(FAULTY_NETWORK),
                 netty(
                                 "client/QueryCalls",

@@ -8,6 +8,14 @@ import java.util.List;
 /** Bugs in {@code dev.multipaxos.runtime}: in sessions and in the handling of pending requests. */
 final class RuntimeMutants {
 
+    /** This bug is in the one method by which both members and clients classify a failed command. */
+    static final Mutant SUBMITTED_ONCE_IS_NOT_APPLIED = session(
+            "SessionCall",
+            "SUBMITTED_ONCE_IS_NOT_APPLIED",
+            "a member or client reports a command as not executed although one copy has reached a leader",
+            "case NONE -> submissions() > 0;",
+            "case NONE -> submissions() > 1;");
+
     private RuntimeMutants() {}
 
     /** Bugs that appear when the event loop itself calls fsync on the journal. */
@@ -148,18 +156,19 @@ final class RuntimeMutants {
     /** Bugs that give a caller a wrong response or no response. */
     static List<Mutant> calls() {
         return List.of(
-                runtime(
-                        "calls/SessionProposals",
+                session(
+                        "SessionSender",
                         "RETRIED_UNDER_A_NEW_NUMBER",
                         "a retried command gets a new sequence number, so it can be executed twice",
-                        "            long floor = Math.min(",
+                        "long floor = Math.min(",
                         """
-                                    if (call.submissions() > 0 && session.hasCapacity()) {
-                                        call.numbered(session.id(), session.next());
-                                        session.add(call);
-                                    }
-                                    long floor = Math.min(\
+                        if (call.submissions() > 0 && session.hasCapacity()) {
+                            call.numbered(session.id(), session.next());
+                            session.add(call);
+                        }
+                        long floor = Math.min(\
                         """),
+                SUBMITTED_ONCE_IS_NOT_APPLIED,
                 session(
                         "ClientSession",
                         "ANSWER_TO_ANOTHER_CALL",
@@ -173,13 +182,13 @@ final class RuntimeMutants {
                         "if (nonce == 0 || command.session() != nonce) {",
                         "if (nonce == 0) {"),
                 runtime(
-                        "calls/SessionProposals",
+                        "calls/MemberPort",
                         "CALLS_OF_A_LOST_SESSION_HANG",
                         "the calls of an expired session never complete",
-                        "session.lost(ProposeCall::expireSession);",
-                        "session.lost(call -> {});"),
+                        "call.expireSession();",
+                        ""),
                 runtime(
-                        "calls/SessionProposals",
+                        "calls/MemberPort",
                         "REFUSED_FOR_ANOTHER_FORWARD",
                         "when the leader rejects one message of forwarded commands, the follower treats its other"
                                 + " messages as rejected too",
@@ -240,12 +249,12 @@ final class RuntimeMutants {
                         "a read runs before the state machine has executed the log up to the read index",
                         "apply.read(Math.max(slot, read.terms().afterSlot()), read, mayRespond);",
                         "apply.read(0, read, mayRespond);"),
-                runtime(
-                        "calls/SessionProposals",
+                session(
+                        "SessionSender",
                         "DEADLINE_FORGOTTEN",
                         "the check for expired calls is not rescheduled, so the remaining calls can miss their"
                                 + " deadlines",
-                        "            earliestDeadline = Math.min(earliestDeadline, deadline);",
+                        "earliestDeadlineNanos = Math.min(earliestDeadlineNanos, deadlineNanos);",
                         ""),
                 runtime(
                         "calls/PendingReads",

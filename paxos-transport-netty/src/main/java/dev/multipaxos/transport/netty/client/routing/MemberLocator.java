@@ -1,8 +1,8 @@
 package dev.multipaxos.transport.netty.client.routing;
 
+import dev.multipaxos.session.ClientPort;
 import dev.multipaxos.transport.netty.client.ClientCall;
 import dev.multipaxos.transport.netty.client.ClientRuntime;
-import dev.multipaxos.transport.netty.client.CommandCalls;
 import dev.multipaxos.transport.netty.client.Connector;
 import dev.multipaxos.transport.netty.client.GroupClient;
 import dev.multipaxos.transport.netty.client.Locator;
@@ -315,12 +315,12 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
             Map<Integer, HostPort> members = learn(notLeader.members());
             if (notLeader.id() == 0) {
                 // The previous leader dropped the commands that were not yet in a slot.
-                calls.sessions().forEach(CommandCalls::onLost);
+                calls.sessions().forEach(ClientPort::onLost);
                 membershipCalls.onNotLeader(notLeader.leader());
             } else {
                 calls.onRefused(notLeader);
                 if (!notLeader.diskFull().isEmpty() && members.keySet().equals(Set.of(leader.node()))) {
-                    calls.sessions().forEach(CommandCalls::failRefused); // No other member could accept the commands.
+                    calls.sessions().forEach(ClientPort::failRefused); // No other member could accept the commands.
                     if (!calls.needsLeader()) {
                         return; // Skip the backoff, so that the next call is not delayed.
                     }

@@ -1,4 +1,4 @@
-package dev.multipaxos.transport.netty.client;
+package dev.multipaxos.session;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.Command;
@@ -22,7 +22,7 @@ public final class SubmitFrames {
     private long lastId;
     private boolean sheds;
 
-    SubmitFrames(int frameBytesMax) {
+    public SubmitFrames(int frameBytesMax) {
         this.commandsBytesMax = Math.min(COMMANDS_BYTES_MAX, frameBytesMax - HEAD_BYTES_MAX);
     }
 
@@ -32,7 +32,7 @@ public final class SubmitFrames {
     }
 
     /** {@return the id of the frame that is being assembled} */
-    long id() {
+    public long id() {
         return lastId + 1;
     }
 
@@ -61,7 +61,7 @@ public final class SubmitFrames {
     }
 
     /** Queues the added commands, if any. Returns false if the queue is full. */
-    boolean send(Route to, boolean isPriority) {
+    boolean send(CommandLink to, boolean isPriority) {
         if (bytes == 0) {
             return true;
         }
@@ -75,7 +75,7 @@ public final class SubmitFrames {
     }
 
     /** Queues a query under the next id. Returns false if the queue is full. */
-    boolean send(Route to, ReadTerms terms, long known, Bytes query, boolean isFeed) {
+    public boolean send(CommandLink to, ReadTerms terms, long known, Bytes query, boolean isFeed) {
         lastId++;
         return to.offer(new ClientMessage.Query(lastId, terms, known, query, isFeed));
     }

@@ -1,4 +1,4 @@
-package dev.multipaxos.transport.netty.client;
+package dev.multipaxos.session;
 
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * and reserves bytes here for their responses. If the budget is used up, the windows wait, and later resume sending in
  * turn. Guarded by the lock on the client's calls.
  */
-final class ResponseBudget {
+public final class ResponseBudget {
     /** The initial limit, which fits into the queues of a server with default settings. */
     private static final long LIMIT_MAX = 4 << 20;
 
@@ -64,7 +64,7 @@ final class ResponseBudget {
     }
 
     /** Lets the waiting windows send, in order, until the budget is used up. */
-    void resumeWaiting(long now) {
+    public void resumeWaiting(long now) {
         for (int turns = waiting.size(); turns > 0; turns--) {
             ResponseWindow next = waiting.iterator().next();
             if (!hasCapacity(next)) {
@@ -86,7 +86,7 @@ final class ResponseBudget {
      * Halves the limit if large responses were outstanding. They may have caused the disconnect, and a server does not
      * report why it disconnects.
      */
-    void onConnectionLost() {
+    public void onConnectionLost() {
         lostConnections++;
         if (reserved > 0) {
             limit = Math.max(LIMIT_MIN, limit / 2);

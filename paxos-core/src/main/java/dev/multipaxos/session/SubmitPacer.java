@@ -1,4 +1,4 @@
-package dev.multipaxos.transport.netty.client;
+package dev.multipaxos.session;
 
 import dev.multipaxos.util.LatencyEstimate;
 import java.util.ArrayDeque;

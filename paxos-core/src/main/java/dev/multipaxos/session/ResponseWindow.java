@@ -1,4 +1,4 @@
-package dev.multipaxos.transport.netty.client;
+package dev.multipaxos.session;
 
 import java.util.function.LongConsumer;
 
@@ -9,7 +9,7 @@ import java.util.function.LongConsumer;
  * The limit falls if the responses would not fit into the budget, and otherwise may grow by one call. Guarded by the
  * lock on the client's calls.
  */
-final class ResponseWindow {
+public final class ResponseWindow {
     /**
      * A response of at least this size counts as large. Calls with smaller responses do not use the shared budget, so
      * they never wait for the calls of other windows.
@@ -71,12 +71,12 @@ final class ResponseWindow {
      * Creates a window. When the budget has space again, {@code sender} is called with the current time to send the
      * waiting calls.
      */
-    static ResponseWindow forCommands(ResponseBudget budget, LongConsumer sender) {
+    public static ResponseWindow forCommands(ResponseBudget budget, LongConsumer sender) {
         return new ResponseWindow(budget, sender, INITIAL_COMMANDS);
     }
 
     /** Creates a window like {@link #forCommands}, but without an initial limit. */
-    static ResponseWindow forQueries(ResponseBudget budget, LongConsumer sender) {
+    public static ResponseWindow forQueries(ResponseBudget budget, LongConsumer sender) {
         return new ResponseWindow(budget, sender, Integer.MAX_VALUE);
     }
 
@@ -85,7 +85,7 @@ final class ResponseWindow {
     }
 
     /** {@return whether one more call may be sent} */
-    boolean admit() {
+    public boolean admit() {
         return admit(inFlight);
     }
 
@@ -103,11 +103,11 @@ final class ResponseWindow {
     }
 
     /** {@return whether the window waits for the budget, and none of its calls is waiting for a response} */
-    boolean isHeldBack() {
+    public boolean isHeldBack() {
         return !awaitsResponse() && budget.isWaiting(this);
     }
 
-    boolean awaitsResponse() {
+    public boolean awaitsResponse() {
         return pendingCount > 0;
     }
 
@@ -157,7 +157,7 @@ final class ResponseWindow {
      * Stops counting calls that get no response, so that they do not block other calls. Their group may have no quorum,
      * or they may be waiting for a lock that only a later call releases. Called periodically.
      */
-    void onTime(long now) {
+    public void onTime(long now) {
         if (hasProgressed || seenLargeResponses != budget.largeResponses()) {
             seenLargeResponses = budget.largeResponses();
             clientProgressNanos = now;
