@@ -1,8 +1,5 @@
 package dev.multipaxos.session;
 
-import dev.multipaxos.util.LatencyEstimate;
-import java.util.ArrayDeque;
-
 /**
  * Limits the bytes of a session's commands in transit to what gets its results within a target time. A command in a
  * socket buffer can be neither refused nor checked against its deadline, so it should wait in the client instead
@@ -24,19 +21,21 @@ final class SubmitPacer {
     /** A longer remaining time does not count, because the renewals of sessions and locks share the link. */
     private static final long LEFT_NANOS_MAX = 10_000_000_000L;
 
-    /**
-     * Consecutive commands, described by the last of them.
-     *
-     * @param bytesAhead the bytes of the earlier flights that were still in transit
-     */
-    private record Flight(long sequence, long sentNanos, long leftNanos, long bytes, long bytesAhead) {}
+    /** Consecutive commands, described by the last of them. */
+    private static final class Flight extends FlightWindow.Flight {
+        final long sequence;
+        final long targetNanosMin;
 
-    private final ArrayDeque<Flight> flights = new ArrayDeque<>(0);
-    private final LatencyEstimate latency = new LatencyEstimate();
-    private long flightBytes;
+        Flight(long sequence, long targetNanosMin, long sentNanos, long bytes) {
+            super(sentNanos, bytes);
+            this.sequence = sequence;
+            this.targetNanosMin = targetNanosMin;
+        }
+    }
+
+    private final FlightWindow<Flight> window = new FlightWindow<>(INITIAL_BYTES, 0, 1);
     private long looseBytes; // in transit, but not yet part of a flight
     private long lastSequence;
-    private long bytesMax = INITIAL_BYTES;
     private long tookNanos; // the time that the last delivered flight took
     private long deliveredNanos; // valid if tookNanos is not 0
 
@@ -48,8 +47,7 @@ final class SubmitPacer {
         lastSequence = sequence;
         looseBytes += bytes;
         if (looseBytes >= FLIGHT_BYTES) {
-            flights.add(new Flight(sequence, now, leftNanos, looseBytes, flightBytes));
-            flightBytes += looseBytes;
+            window.add(new Flight(sequence, Math.min(LEFT_NANOS_MAX, leftNanos) / DEADLINE_DIVISOR, now, looseBytes));
             looseBytes = 0;
         }
     }
@@ -59,30 +57,16 @@ final class SubmitPacer {
         if (sequence >= lastSequence) {
             looseBytes = 0;
         }
-        while (!flights.isEmpty() && flights.element().sequence() <= sequence) {
-            onDelivered(removeFirst(), now);
+        while (!window.isEmpty() && window.first().sequence <= sequence) {
+            Flight flight = window.removeFirst();
+            deliveredNanos = now;
+            tookNanos = Math.max(1, now - flight.sentNanos);
+            window.onDelivered(flight, tookNanos, flight.bytesAhead < BYTES_MIN, flight.targetNanosMin);
         }
     }
 
-    private Flight removeFirst() {
-        Flight first = flights.remove();
-        flightBytes -= first.bytes();
-        return first;
-    }
-
-    private void onDelivered(Flight flight, long now) {
-        deliveredNanos = now;
-        tookNanos = Math.max(1, now - flight.sentNanos());
-        latency.add(tookNanos, flight.bytesAhead() < BYTES_MIN);
-        long targetNanos = targetNanos(flight);
-        long fitting = (long) ((double) (flight.bytesAhead() + flight.bytes()) * targetNanos / tookNanos);
-        // A flight that was in time may not have filled the link, so it shows only a lower bound.
-        bytesMax = tookNanos <= targetNanos ? Math.max(bytesMax, fitting) : fitting;
-    }
-
     private long targetNanos(Flight flight) {
-        long leftNanos = Math.min(LEFT_NANOS_MAX, flight.leftNanos());
-        return Math.max(latency.targetNanos(), leftNanos / DEADLINE_DIVISOR);
+        return Math.max(window.latency().targetNanos(), flight.targetNanosMin);
     }
 
     /**
@@ -90,30 +74,29 @@ final class SubmitPacer {
      * those commands still occupy the link. The floor is the oldest pending command.
      */
     void onFloor(long floor, long now) {
-        while (!flights.isEmpty() && flights.element().sequence() < floor && isSilent(flights.element(), now)) {
-            removeFirst();
-            bytesMax = BYTES_MIN;
+        while (!window.isEmpty() && window.first().sequence < floor && isSilent(window.first(), now)) {
+            window.removeFirst();
+            window.limitTo(BYTES_MIN);
         }
     }
 
     private boolean isSilent(Flight first, long now) {
-        long sinceNanos = tookNanos > 0 && deliveredNanos - first.sentNanos() > 0 ? deliveredNanos : first.sentNanos();
+        long sinceNanos = tookNanos > 0 && deliveredNanos - first.sentNanos > 0 ? deliveredNanos : first.sentNanos;
         return now - sinceNanos > 2 * Math.max(tookNanos, targetNanos(first));
     }
 
     /** {@return whether further commands must wait} */
     boolean isFull(long now) {
-        if (flightBytes < BYTES_MIN) {
+        if (window.bytes() < BYTES_MIN) {
             return false;
         }
-        Flight first = flights.element();
-        return flightBytes + looseBytes >= bytesMax || now - first.sentNanos() > 2 * targetNanos(first);
+        Flight first = window.first();
+        return window.bytes() + looseBytes >= window.bytesMax() || now - first.sentNanos > 2 * targetNanos(first);
     }
 
     /** Forgets the commands in transit, because they will be sent again or have failed. */
     void clear() {
-        flights.clear();
-        flightBytes = 0;
+        window.clear();
         looseBytes = 0;
         lastSequence = 0;
     }

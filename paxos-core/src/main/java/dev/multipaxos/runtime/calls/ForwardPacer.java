@@ -1,6 +1,6 @@
 package dev.multipaxos.runtime.calls;
 
-import java.util.ArrayDeque;
+import dev.multipaxos.session.FlightWindow;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -18,16 +18,17 @@ final class ForwardPacer {
     /** The first forwards must not queue for long in front of this node's votes and its responses to probes. */
     private static final int INITIAL_BYTES = 64 << 10;
 
-    /**
-     * Commands that were forwarded together. They have arrived once the last of them has arrived.
-     *
-     * @param bytesAhead the bytes that were in transit when the commands were sent
-     */
-    private record Flight(ProposeCall<?> last, long sentNanos, long bytes, long bytesAhead) {}
+    /** Commands that were forwarded together. They have arrived once the last of them has arrived. */
+    private static final class Flight extends FlightWindow.Flight {
+        final ProposeCall<?> last;
 
-    private final ByteWindow window = new ByteWindow(INITIAL_BYTES);
-    private final ArrayDeque<Flight> flights = new ArrayDeque<>(0);
-    private long bytes;
+        Flight(ProposeCall<?> last, long sentNanos, long bytes) {
+            super(sentNanos, bytes);
+            this.last = last;
+        }
+    }
+
+    private final FlightWindow<Flight> window = new FlightWindow<>(INITIAL_BYTES);
     private @Nullable ProposeCall<?> lastLoose; // the last command that is not yet part of a flight
     private long looseBytes;
     private Set<Long> confirmed = Set.of(); // the ids of the pending forwards for which the leader has sent a receipt
@@ -43,8 +44,7 @@ final class ForwardPacer {
     /** Makes a flight of the commands that were sent since the last flight. Each turn must end with this method. */
     void endFlight(long nowNanos) {
         if (lastLoose != null) {
-            flights.add(new Flight(lastLoose, nowNanos, looseBytes, bytes));
-            bytes += looseBytes;
+            window.add(new Flight(lastLoose, nowNanos, looseBytes));
             lastLoose = null;
             looseBytes = 0;
         }
@@ -65,29 +65,28 @@ final class ForwardPacer {
     Set<Long> takeConfirmed() {
         Set<Long> taken = confirmed;
         confirmed = Set.of();
-        for (Flight flight : flights) {
-            if (taken.contains(flight.last().forward())) {
-                confirm(flight.last().forward());
+        window.forEach(flight -> {
+            if (taken.contains(flight.last.forward())) {
+                confirm(flight.last.forward());
             }
-        }
+        });
         return taken;
     }
 
     /** Releases the flights that have ended, and returns how many more bytes may be forwarded now. */
     long room(long nowNanos) {
-        boolean isOverdue = false;
-        for (Flight first = flights.peek(); first != null; first = flights.peek()) {
-            long tookNanos = nowNanos - first.sentNanos();
+        while (!window.isEmpty()) {
+            Flight first = window.first();
             if (hasArrived(first, nowNanos)) {
-                window.onDelivered(tookNanos, first.bytesAhead() + first.bytes(), first.bytesAhead() == 0);
+                window.onDelivered(first, nowNanos - first.sentNanos, first.wasAlone());
             } else if (mayBeInTransit(first)) {
-                isOverdue = bytes > ByteWindow.BYTES_MIN && tookNanos > window.overdueNanos();
                 break;
             }
-            bytes -= flights.remove().bytes();
+            window.removeFirst();
         }
-        long roomBytes = window.bytesMax() - bytes;
-        return window.admits(flights.isEmpty(), roomBytes > 0 && !isOverdue, nowNanos) ? roomBytes : 0;
+        boolean isOverdue = window.bytes() > FlightWindow.BYTES_MIN && window.isOverdue(nowNanos);
+        long roomBytes = window.bytesMax() - window.bytes();
+        return window.admits(roomBytes > 0 && !isOverdue, nowNanos) ? roomBytes : 0;
     }
 
     /**
@@ -95,18 +94,18 @@ final class ForwardPacer {
      * share a connection with this node's votes.
      */
     boolean hasQueue(long nowNanos) {
-        return bytes > ByteWindow.BYTES_MIN
-                && nowNanos - flights.getFirst().sentNanos() > window.latency().nanos() + CommandQueue.BACKLOG_NANOS;
+        return window.bytes() > FlightWindow.BYTES_MIN
+                && nowNanos - window.first().sentNanos > window.latency().nanos() + CommandQueue.BACKLOG_NANOS;
     }
 
     private boolean hasArrived(Flight flight, long nowNanos) {
-        ProposeCall<?> last = flight.last();
+        ProposeCall<?> last = flight.last;
         return isConfirmed(last) || (last.isDone() && last.deadlineNanos() - nowNanos > 0);
     }
 
     /** A call that has expired still occupies the link, unlike one that was never sent, refused or found to be lost. */
     private static boolean mayBeInTransit(Flight flight) {
-        return flight.last().forward() != 0 && flight.last().sentNanos() == flight.sentNanos();
+        return flight.last.forward() != 0 && flight.last.sentNanos() == flight.sentNanos;
     }
 
     /**
@@ -114,21 +113,16 @@ final class ForwardPacer {
      * and must not hold up the others meanwhile.
      */
     void forgetLost(LeaderLink link, long nowNanos) {
-        for (Flight first = flights.peek(); first != null; first = flights.peek()) {
-            if (hasArrived(first, nowNanos)
-                    || nowNanos - first.sentNanos() <= window.overdueNanos()
-                    || !link.isLost(first.sentNanos(), first.last().forwardBytes())) {
-                return;
-            }
-            bytes -= flights.remove().bytes();
+        while (window.isOverdue(nowNanos)
+                && !hasArrived(window.first(), nowNanos)
+                && link.isLost(window.first().sentNanos, window.first().last.forwardBytes())) {
+            window.removeFirst();
         }
     }
 
     /** Forgets everything, because the leader has changed. */
     void clear() {
         window.reset();
-        flights.clear();
-        bytes = 0;
         confirmed = Set.of();
     }
 }

@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.runtime.execution.ApplyProgress;
-import java.util.ArrayDeque;
+import dev.multipaxos.session.FlightWindow;
 
 /**
  * Limits the work that a leader has proposed but not yet applied ({@code docs/decisions/0081}). A command in the log
@@ -11,7 +11,7 @@ import java.util.ArrayDeque;
  * <ol>
  *   <li>The number of commands is limited to what the state machine applies in the target time, both at the cost
  *       of the latest commands and at the costs of their own sessions ({@link CommandCosts}).
- *   <li>The bytes are limited to what is chosen in the target time ({@link ByteWindow}).
+ *   <li>The bytes are limited to what is chosen in the target time ({@link FlightWindow}).
  *   <li>Nothing is proposed while the oldest slot is overdue, because the measurements are then out of date.
  * </ol>
  *
@@ -46,18 +46,23 @@ final class LogPacer {
     /** An overdue slot stops the proposals only if this many commands are pending. */
     private static final int OVERDUE_COMMANDS_MIN = 64;
 
-    /**
-     * A slot that was proposed but not yet applied.
-     *
-     * @param bytesAhead the size of the slots that were pending when this slot was proposed
-     */
-    private record Slot(long number, long proposedNanos, int commands, long workNanos, int bytes, long bytesAhead) {}
+    /** A slot that was proposed but not yet applied. */
+    private static final class Slot extends FlightWindow.Flight {
+        final long number;
+        final int commands;
+        final long workNanos;
 
-    private final ByteWindow window = new ByteWindow(INITIAL_BYTES);
-    private final ArrayDeque<Slot> pending = new ArrayDeque<>(0);
+        Slot(long number, int commands, long workNanos, long sentNanos, long bytes) {
+            super(sentNanos, bytes);
+            this.number = number;
+            this.commands = commands;
+            this.workNanos = workNanos;
+        }
+    }
+
+    private final FlightWindow<Slot> window = new FlightWindow<>(INITIAL_BYTES);
     private int commands;
     private long pendingWorkNanos;
-    private long bytes;
     private long lastProposedNanos;
     private ApplyProgress seen = ApplyProgress.NONE;
 
@@ -68,10 +73,9 @@ final class LogPacer {
     private boolean wasApplySlower;
 
     void onProposed(long slot, int slotCommands, long workNanos, int slotBytes, long nowNanos) {
-        pending.add(new Slot(slot, nowNanos, slotCommands, workNanos, slotBytes, bytes));
+        window.add(new Slot(slot, slotCommands, workNanos, nowNanos, slotBytes));
         commands += slotCommands;
         pendingWorkNanos += workNanos;
-        bytes += slotBytes;
         lastProposedNanos = nowNanos;
     }
 
@@ -84,16 +88,15 @@ final class LogPacer {
         seen = progress;
         boolean wasAlone = false;
         Slot last = null;
-        while (!pending.isEmpty() && pending.getFirst().number() <= progress.slot()) {
-            last = pending.remove();
-            commands -= last.commands();
-            pendingWorkNanos -= last.workNanos();
-            bytes -= last.bytes();
-            wasAlone |= last.bytesAhead() == 0;
+        while (!window.isEmpty() && window.first().number <= progress.slot()) {
+            last = window.removeFirst();
+            commands -= last.commands;
+            pendingWorkNanos -= last.workNanos;
+            wasAlone |= last.wasAlone();
         }
-        if (last != null && last.number() == progress.slot()) {
-            long commitNanos = progress.chosenNanos() - last.proposedNanos();
-            window.onDelivered(commitNanos, last.bytesAhead() + last.bytes(), wasAlone);
+        if (last != null && last.number == progress.slot()) {
+            long commitNanos = progress.chosenNanos() - last.sentNanos;
+            window.onDelivered(last, commitNanos, wasAlone);
             recentNanos = recentNanos == 0
                     ? commitNanos
                     : Math.min(commitNanos, recentNanos + (commitNanos - recentNanos) / RECENT_SLOTS);
@@ -119,18 +122,14 @@ final class LogPacer {
         commandsMax = (int) Math.max(COMMANDS_MIN, Math.min(COMMANDS_MAX, fitting));
     }
 
-    private boolean isOverdue(long nowNanos) {
-        return !pending.isEmpty() && nowNanos - pending.getFirst().proposedNanos() > window.overdueNanos();
-    }
-
     /** {@return whether another slot may be proposed} */
     boolean hasRoom(long nowNanos) {
-        boolean fits = bytes < window.bytesMax()
+        boolean fits = window.bytes() < window.bytesMax()
                 && commands + slotCommandsMax() <= commandsMax
                 && (commands < COMMANDS_MIN
                         || pendingWorkNanos < window.latency().targetNanos())
-                && (commands < OVERDUE_COMMANDS_MIN || !isOverdue(nowNanos));
-        return window.admits(pending.isEmpty(), fits, nowNanos);
+                && (commands < OVERDUE_COMMANDS_MIN || !window.isOverdue(nowNanos));
+        return window.admits(fits, nowNanos);
     }
 
     /** {@return the time that the links and disks need for a byte, at most} */
@@ -168,16 +167,14 @@ final class LogPacer {
 
     /** {@return the stage at which the pending slots spend most of their extra time} */
     Bottleneck bottleneck(long chosenUpTo, long nowNanos) {
-        boolean isApply = isOverdue(nowNanos) ? pending.getFirst().number() <= chosenUpTo : wasApplySlower;
+        boolean isApply = window.isOverdue(nowNanos) ? window.first().number <= chosenUpTo : wasApplySlower;
         return isApply ? Bottleneck.APPLY : Bottleneck.COMMIT;
     }
 
     /** Forgets the slots and the network of a term that has ended. The cost of a command remains valid. */
     void clear() {
-        pending.clear();
         commands = 0;
         pendingWorkNanos = 0;
-        bytes = 0;
         window.reset();
         recentNanos = 0;
     }

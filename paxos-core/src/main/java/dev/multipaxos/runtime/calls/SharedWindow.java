@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.calls;
 
+import dev.multipaxos.session.FlightWindow;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -55,20 +56,23 @@ public final class SharedWindow {
         }
     }
 
-    /**
-     * A slot that is not known to be chosen.
-     *
-     * @param bytesAhead the bytes that were in flight when the slot was proposed
-     */
-    private record Flight(LongSupplier chosenUpTo, long slot, long sentNanos, int bytes, long bytesAhead) {}
+    /** A slot that is not known to be chosen. */
+    private static final class Flight extends FlightWindow.Flight {
+        final LongSupplier chosenUpTo;
+        final long slot;
+
+        Flight(LongSupplier chosenUpTo, long slot, long sentNanos, long bytes) {
+            super(sentNanos, bytes);
+            this.chosenUpTo = chosenUpTo;
+            this.slot = slot;
+        }
+    }
 
     private final Links links;
     private final Consumer<SharedWindow> activator;
-    private final ByteWindow window = new ByteWindow(INITIAL_BYTES);
-    private final ArrayDeque<Flight> flights = new ArrayDeque<>(0);
+    private final FlightWindow<Flight> window = new FlightWindow<>(INITIAL_BYTES);
     private final ArrayDeque<User> waiting = new ArrayDeque<>(0);
     private @Nullable User admitted;
-    private long bytes;
     private boolean isActive;
 
     /**
@@ -93,28 +97,23 @@ public final class SharedWindow {
     }
 
     private void onProposed(LongSupplier chosenUpTo, long slot, int slotBytes, long nowNanos) {
-        flights.add(new Flight(chosenUpTo, slot, nowNanos, slotBytes, bytes));
-        bytes += slotBytes;
+        window.add(new Flight(chosenUpTo, slot, nowNanos, slotBytes));
         if (!isActive) {
             isActive = true;
             activator.accept(this);
         }
     }
 
-    private boolean isOverdue(Flight flight, long nowNanos) {
-        return nowNanos - flight.sentNanos() > window.overdueNanos();
-    }
-
     private boolean hasRoom(long nowNanos) {
-        boolean fits =
-                bytes < ByteWindow.BYTES_MIN || (bytes < window.bytesMax() && !isOverdue(flights.getFirst(), nowNanos));
-        return window.admits(flights.isEmpty(), fits, nowNanos);
+        boolean fits = window.bytes() < FlightWindow.BYTES_MIN
+                || (window.bytes() < window.bytesMax() && !window.isOverdue(nowNanos));
+        return window.admits(fits, nowNanos);
     }
 
     /** Releases the slots that are chosen, and gives the waiting groups their turns. Returns whether to call again. */
     public boolean turn(long nowNanos) {
-        while (!flights.isEmpty() && hasEnded(flights.getFirst(), nowNanos)) {
-            bytes -= flights.remove().bytes();
+        while (!window.isEmpty() && hasFirstEnded(nowNanos)) {
+            window.removeFirst();
         }
         for (int left = waiting.size(); left > 0 && hasRoom(nowNanos); left--) {
             User next = waiting.remove();
@@ -123,19 +122,19 @@ public final class SharedWindow {
             next.turn.run();
             admitted = null;
         }
-        isActive = !flights.isEmpty() || !waiting.isEmpty();
+        isActive = !window.isEmpty() || !waiting.isEmpty();
         return isActive;
     }
 
     /**
      * A slot that has left the links ends even if it gets no votes, so that one stuck group does not stop the others.
      */
-    private boolean hasEnded(Flight flight, long nowNanos) {
-        if (flight.chosenUpTo().getAsLong() >= flight.slot()) {
-            long sentBytes = flight.bytesAhead() + flight.bytes();
-            window.onDelivered(nowNanos - flight.sentNanos(), sentBytes, flight.bytesAhead() == 0);
+    private boolean hasFirstEnded(long nowNanos) {
+        Flight first = window.first();
+        if (first.chosenUpTo.getAsLong() >= first.slot) {
+            window.onDelivered(first, nowNanos - first.sentNanos, first.wasAlone());
             return true;
         }
-        return isOverdue(flight, nowNanos) && links.hasLeft(flight.sentNanos(), flight.bytes());
+        return window.isOverdue(nowNanos) && links.hasLeft(first.sentNanos, (int) first.bytes);
     }
 }

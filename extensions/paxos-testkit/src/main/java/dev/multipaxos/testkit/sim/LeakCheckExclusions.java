@@ -94,7 +94,7 @@ final class LeakCheckExclusions {
             runtime.peer.SendWindow marks windowBytes
             runtime.peer.SentSlots *
             # overload control: limits, measurements and event counts. Queued and pending commands must return to zero.
-            runtime.calls.ByteWindow bytesMax
+            session.FlightWindow bytesMax
             session.OverloadRule budgetRefusals credit latePeriods offered served
             runtime.calls.CommandCosts *
             runtime.calls.LogPacer commandsMax history
@@ -175,7 +175,7 @@ final class LeakCheckExclusions {
             runtime.calls.Callbacks taken
             transport.netty.client.Callbacks taken
             session.ClientPort executedSequence
-            session.SubmitPacer bytesMax lastSequence
+            session.SubmitPacer lastSequence
             transport.netty.client.Servers members
             transport.netty.client.connect.Reachability gateways histories
             transport.netty.client.GroupClient queued

@@ -41,15 +41,15 @@ final class FlowMutants {
                                 "return (!isLong || longFrames.isAcknowledgedSince(dueNanos)) && shortOnesSettled;",
                                 "return nowNanos - dueNanos >= 0;")
                         .foundBy(LINKS + "a_follower_receives_each_command_about_once"),
-                Mutant.runtime(
-                                "calls/ByteWindow",
+                Mutant.session(
+                                "FlightWindow",
                                 "LATENCY_NEVER_EXPIRES",
                                 "a busy leader never learns that the round trip has risen",
                                 "return hasRoom && !isDraining;",
                                 "return hasRoom;")
                         .foundBy(LATENCY + "a_busy_leader_learns_that_the_round_trip_has_risen_and_fallen"),
-                Mutant.runtime(
-                                "calls/ByteWindow",
+                Mutant.session(
+                                "FlightWindow",
                                 "QUEUE_COUNTS_AS_LATENCY",
                                 "a window takes its own queue for latency, and enlarges that queue",
                                 "latency.add(nanos, wasAlone);",

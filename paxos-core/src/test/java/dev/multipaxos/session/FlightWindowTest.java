@@ -1,19 +1,24 @@
-package dev.multipaxos.runtime.calls;
+package dev.multipaxos.session;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.ArrayDeque;
 import org.junit.jupiter.api.Test;
 
-class ByteWindowTest {
+class FlightWindowTest {
     private static final long MILLI = 1_000_000;
     private static final long FRAME_BYTES = 4_000;
     private static final long FRAME_NANOS = 10 * MILLI;
 
-    private record Frame(long sentNanos, long deliveredNanos, int framesAhead) {}
+    private static final class Frame extends FlightWindow.Flight {
+        final long deliveredNanos;
 
-    private final ByteWindow window = new ByteWindow(64 << 10);
-    private final ArrayDeque<Frame> frames = new ArrayDeque<>();
+        Frame(long sentNanos, long deliveredNanos) {
+            super(sentNanos, FRAME_BYTES);
+            this.deliveredNanos = deliveredNanos;
+        }
+    }
+
+    private final FlightWindow<Frame> window = new FlightWindow<>(64 << 10);
     private long nowNanos;
     private long linkFreeNanos;
 
@@ -21,14 +26,13 @@ class ByteWindowTest {
     private double fillLink(int roundTripMillis, int seconds) {
         int delivered = 0;
         for (int millis = 0; millis < seconds * 1_000; millis++, nowNanos += MILLI) {
-            for (; !frames.isEmpty() && frames.getFirst().deliveredNanos() <= nowNanos; delivered++) {
-                Frame frame = frames.remove();
-                int ahead = frame.framesAhead();
-                window.onDelivered(nowNanos - frame.sentNanos(), (ahead + 1) * FRAME_BYTES, ahead == 0);
+            for (; !window.isEmpty() && window.first().deliveredNanos <= nowNanos; delivered++) {
+                Frame frame = window.removeFirst();
+                window.onDelivered(frame, nowNanos - frame.sentNanos, frame.wasAlone());
             }
-            while (window.admits(frames.isEmpty(), frames.size() * FRAME_BYTES < window.bytesMax(), nowNanos)) {
+            while (window.admits(window.bytes() < window.bytesMax(), nowNanos)) {
                 linkFreeNanos = Math.max(linkFreeNanos, nowNanos) + FRAME_NANOS;
-                frames.add(new Frame(nowNanos, linkFreeNanos + roundTripMillis * MILLI, frames.size()));
+                window.add(new Frame(nowNanos, linkFreeNanos + roundTripMillis * MILLI));
             }
         }
         return delivered * FRAME_NANOS / (seconds * 1e9);
@@ -47,13 +51,15 @@ class ByteWindowTest {
 
     @Test
     void a_pipeline_that_has_room_never_pauses() {
-        assertThat(window.admits(false, true, 3_600_000 * MILLI)).isTrue();
+        window.add(new Frame(0, 0));
+
+        assertThat(window.admits(true, 3_600_000 * MILLI)).isTrue();
     }
 
     @Test
     void the_queues_of_other_senders_raise_the_latency_only_to_a_limit() {
         for (int round = 0; round < 20; round++) {
-            window.onDelivered(window.latency().targetNanos(), FRAME_BYTES, true);
+            window.onDelivered(new Frame(0, 0), window.latency().targetNanos(), true);
         }
 
         assertThat(window.latency().nanos()).isEqualTo(500 * MILLI);
