@@ -164,8 +164,23 @@ class ArchitectureTest {
     }
 
     @Test
-    void the_client_session_depends_only_on_the_wire_formats() {
-        mayUse(SESSION, SESSION, WIRE, BYTES, "java.util.concurrent.atomic").check(library);
+    void the_sender_of_commands_uses_neither_the_runtime_nor_threads() {
+        Set<String> helpers = Set.of(
+                "dev.multipaxos.PaxosException",
+                "dev.multipaxos.util.Backoff",
+                "dev.multipaxos.util.LatencyEstimate",
+                "dev.multipaxos.util.OneLineLog",
+                "java.nio.ByteBuffer",
+                "org.slf4j.Logger");
+        classes()
+                .that()
+                .resideInAPackage(SESSION)
+                .should()
+                .onlyDependOnClassesThat(JavaClass.Predicates.resideInAnyPackage(BASICS)
+                        .or(JavaClass.Predicates.resideInAnyPackage(
+                                SESSION, WIRE, BYTES, ANNOTATIONS, "java.util.concurrent.atomic"))
+                        .or(named("are exceptions, arithmetic, buffers or logging", helpers)))
+                .check(library);
     }
 
     @Test
