@@ -16,6 +16,8 @@ import java.util.stream.Collectors;
  * <ul>
  *   <li>{@code efficiency.first} and {@code efficiency.seeds} are the first seed and the number of seeds.
  *   <li>{@code efficiency.on} is {@code nodes} or {@code hosts}. By default, each seed runs on both.
+ *   <li>{@code efficiency.from} is {@code members} or {@code clients}, the kind of caller. By default, each seed runs
+ *       with both.
  *   <li>{@code efficiency.NAME} replaces the random value of the parameter with that name.
  *   <li>{@code efficiency.print} is {@code figures} to print the measurements of each run, or {@code seconds} to also
  *       print a line for each simulated second.
@@ -24,6 +26,11 @@ import java.util.stream.Collectors;
 final class EfficiencyTrial {
 
     private static final String PRINT = System.getProperty("efficiency.print", "");
+
+    private static final List<String> CLUSTERS =
+            List.of(System.getProperty("efficiency.on", "nodes,hosts").split(",", -1));
+    private static final List<String> CALLERS =
+            List.of(System.getProperty("efficiency.from", "members,clients").split(",", -1));
 
     private final long seed;
     private final List<String> parameters = new ArrayList<>();
@@ -36,44 +43,59 @@ final class EfficiencyTrial {
 
     /** Runs a scenario with three members for each selected seed, and fails if any run violates a bound. */
     static void run(BiConsumer<EfficiencyTrial, ResourceCluster> scenario) {
-        run(List.of(System.getProperty("efficiency.on", "nodes,hosts").split(",", -1)), scenario);
+        run(CLUSTERS, CALLERS, scenario);
+    }
+
+    /** Runs a scenario whose bounds hold only for embedded callers. */
+    static void runFromMembers(BiConsumer<EfficiencyTrial, ResourceCluster> scenario) {
+        run(CLUSTERS, List.of("members"), scenario);
+    }
+
+    /** Runs a scenario that needs many groups, and whose bounds hold only for embedded callers. */
+    static void runFromHosts(BiConsumer<EfficiencyTrial, ResourceCluster> scenario) {
+        run(List.of("hosts"), List.of("members"), scenario);
     }
 
     /** Runs a scenario that needs a feature which hosts lack. */
     static void runOnNodes(BiConsumer<EfficiencyTrial, ResourceCluster> scenario) {
-        run(List.of("nodes"), scenario);
+        run(List.of("nodes"), CALLERS, scenario);
     }
 
     /** Runs a scenario that needs many groups. */
     static void runOnHosts(BiConsumer<EfficiencyTrial, ResourceCluster> scenario) {
-        run(List.of("hosts"), scenario);
+        run(List.of("hosts"), CALLERS, scenario);
     }
 
-    private static void run(List<String> kinds, BiConsumer<EfficiencyTrial, ResourceCluster> scenario) {
+    private static void run(
+            List<String> kinds, List<String> callers, BiConsumer<EfficiencyTrial, ResourceCluster> scenario) {
         long first = Long.getLong("efficiency.first", 1);
         List<String> failures = new ArrayList<>();
         List<Throwable> causes = new ArrayList<>();
         for (long seed = first; seed < first + Long.getLong("efficiency.seeds", 1); seed++) {
             for (String on : kinds) {
-                EfficiencyTrial trial = new EfficiencyTrial(seed);
-                ResourceCluster cluster = new ResourceCluster(seed, trial.draw("members", 3, 3), on.equals("hosts"));
-                try {
-                    if (PRINT.equals("seconds")) {
-                        printEachSecond(cluster);
+                for (String from : callers) {
+                    EfficiencyTrial trial = new EfficiencyTrial(seed);
+                    ResourceCluster cluster =
+                            new ResourceCluster(seed, trial.draw("members", 3, 3), on.equals("hosts"));
+                    cluster.hasRemoteCallers = from.equals("clients");
+                    try {
+                        if (PRINT.equals("seconds")) {
+                            printEachSecond(cluster);
+                        }
+                        scenario.accept(trial, cluster);
+                        cluster.throwIfViolated();
+                    } catch (AssertionError | RuntimeException e) {
+                        trial.record(false, e.toString());
+                        causes.add(e);
                     }
-                    scenario.accept(trial, cluster);
-                    cluster.throwIfViolated();
-                } catch (AssertionError | RuntimeException e) {
-                    trial.record(false, e.toString());
-                    causes.add(e);
-                }
-                String report = "seed " + seed + " on " + on + " " + trial.parameters + ": "
-                        + String.join("; ", trial.figures) + "; calls " + cluster.calls();
-                cluster.close();
-                if (trial.hasFailed) {
-                    failures.add(report);
-                } else if (!PRINT.isEmpty()) {
-                    System.out.println(report);
+                    String report = "seed " + seed + " on " + on + " from " + from + " " + trial.parameters + ": "
+                            + String.join("; ", trial.figures) + "; calls " + cluster.calls();
+                    cluster.close();
+                    if (trial.hasFailed) {
+                        failures.add(report);
+                    } else if (!PRINT.isEmpty()) {
+                        System.out.println(report);
+                    }
                 }
             }
         }

@@ -103,7 +103,7 @@ class HostLinkEfficiencyTest {
     @Test
     @Tag("slow")
     void groups_keep_working_when_all_links_are_overloaded() {
-        EfficiencyTrial.runOnHosts((trial, cluster) -> {
+        EfficiencyTrial.runFromHosts((trial, cluster) -> {
             int commandBytes = 10_000;
             long rate = 100_000;
             cluster.roundTrip(trial.draw("rttMillis", 100, 150) * MILLI);

@@ -122,13 +122,13 @@ class LatencyEfficiencyTest {
 
     @Test
     void a_burst_of_small_commands_takes_one_round_trip_from_the_leader() {
-        EfficiencyTrial.run((trial, cluster) -> checkBursts(trial, cluster, true));
+        EfficiencyTrial.runFromMembers((trial, cluster) -> checkBursts(trial, cluster, true));
     }
 
     @Test
     @Tag("slow")
     void a_burst_of_small_commands_takes_two_round_trips_from_a_follower() {
-        EfficiencyTrial.run((trial, cluster) -> checkBursts(trial, cluster, false));
+        EfficiencyTrial.runFromMembers((trial, cluster) -> checkBursts(trial, cluster, false));
     }
 
     /** Sends the first burst of a cluster, and another one after an idle time. A burst takes 5 ms to arrive. */

@@ -20,11 +20,13 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
 import java.util.function.LongToIntFunction;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Simulates nodes or hosts with default settings and limited resources: links, disks and {@code apply} take time. The
@@ -49,6 +51,9 @@ final class ResourceCluster extends SimulatedCluster<ResourceProcess> {
     int refusedEvery; // If not 0, the state machine is ordered, and its admit refuses one of this many commands.
     LongToIntFunction resultBytes = position -> Long.BYTES;
 
+    /** Whether {@link #propose} uses remote clients, each of which runs on a member's machine. */
+    boolean hasRemoteCallers;
+
     long admitCalls;
     long admitMicros; // takes effect only while apply has a cost
     IntUnaryOperator costFactor = commandBytes -> 1; // multiplies the cost of apply
@@ -62,6 +67,7 @@ final class ResourceCluster extends SimulatedCluster<ResourceProcess> {
     private final List<Calls.Call> calls = new ArrayList<>();
     private final Map<List<Integer>, Long> applied = new HashMap<>(); // by member and group
     private final Map<Integer, Ballot> ballots = new HashMap<>(); // the highest that has led, by group
+    private final Map<List<Integer>, ResourceClient> clients = new HashMap<>(); // by member and group
     private int groups = 1;
     private int leader = 1;
     private int elections;
@@ -235,17 +241,25 @@ final class ResourceCluster extends SimulatedCluster<ResourceProcess> {
         Calls.Call call = new Calls.Call(now());
         calls.add(call);
         Bytes command = CostlyMachine.command(calls.size() - 1, commandBytes);
-        // whenComplete would create another exception for each failure.
-        node(member).propose(group, command, timeout).handle((position, failure) -> {
+        BiConsumer<@Nullable Long, @Nullable Throwable> outcome = (position, failure) -> {
             call.endedAt = now();
             if (failure != null) {
                 Throwable cause = failure instanceof CompletionException ? requireNonNull(failure.getCause()) : failure;
                 call.failure = cause.getClass();
                 call.isRefused = cause instanceof PaxosException known && !known.mayHaveBeenApplied();
-            } else if (position != call.position) {
+            } else if (requireNonNull(position) != call.position) {
                 found(new AssertionError("calls: command " + call.position + " has the result " + position));
             }
             checkRefusal(call);
+        };
+        if (hasRemoteCallers) {
+            clients.computeIfAbsent(List.of(member, group), none -> new ResourceClient(this, member, group))
+                    .propose(command, timeout, outcome);
+            return call;
+        }
+        // whenComplete would create another exception for each failure.
+        node(member).propose(group, command, timeout).handle((position, failure) -> {
+            outcome.accept(position, failure);
             return call;
         });
         node(member).wakeLoop();

@@ -87,6 +87,10 @@ final class ResourceHost extends ResourceProcess {
         return found == null ? null : found.running();
     }
 
+    int groupId(int group) {
+        return requireNonNull(runtime().catalog().group(String.valueOf(group))).id();
+    }
+
     private GroupRuntime<Bytes, Long> node(int group) {
         return requireNonNull(running(group), "the group is not open").node();
     }
