@@ -13,7 +13,6 @@ import dev.multipaxos.spi.Caller;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.ChangeRequest;
 import dev.multipaxos.wire.ChangeStatus;
-import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
 import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.wire.WireException;
@@ -56,6 +55,7 @@ public final class ClientService {
     private final Execution<?, ?> execution;
     private final Outbox outbox;
     private final CommandIntake intake;
+    private final BatchSplitter.CommandValidator rules;
     private final ClientQueries queries;
     private final Applier apply;
     private final ClientOutcomes outcomes; // owned by the apply thread
@@ -102,6 +102,7 @@ public final class ClientService {
         this.outbox = parts.outbox();
         this.mailbox = parts.mailbox();
         this.intake = parts.intake();
+        this.rules = intake.validator(this::payloadProblem);
         this.queries = new ClientQueries(settings, members, responseBytesMax, parts);
         this.apply = parts.apply();
         this.outcomes = parts.outcomes();
@@ -222,30 +223,8 @@ public final class ClientService {
             return;
         }
         CommandReader commands = new CommandReader(submit.commands());
-        if (admission.guard().defers(commands)) {
-            refuse(client, submit.id(), 0);
-            return;
-        }
-        int bytes = submit.commands().length();
-        if (!enterBudget(client, commands, bytes, submit.isPriority())) {
-            requestBudget.countShed(commands.count());
-            List<Result> results = new ArrayList<>(commands.count());
-            while (commands.next()) {
-                results.add(new Result(commands.session(), commands.sequence(), Status.OVERLOADED, Bytes.EMPTY));
-            }
-            send(client, results);
-            return;
-        }
         Permitted permitted = client.caller.equals(Caller.ANYBODY) ? null : new Permitted(client.caller);
-        intake.add(
-                commands, new Frame(client, submit, commands.count(), permitted, nowNanos), permitted != null, leader);
-    }
-
-    private boolean enterBudget(Client client, CommandReader commands, int bytes, boolean isPriority) {
-        boolean usesReserve = isPriority || Forwarder.managesSession(commands);
-        long waitingBytes = client.account.bytes();
-        return (usesReserve || waitingBytes == 0 || waitingBytes + bytes <= waitingBytesMax)
-                && client.account.enter(commands.count(), bytes, usesReserve);
+        intake.add(commands, new Frame(client, submit, commands.count(), permitted, nowNanos), leader);
     }
 
     /**
@@ -256,21 +235,7 @@ public final class ClientService {
                 client.id, new ClientMessage.NotLeader(frame, leader, members.get(), leader == 0 ? diskFull : ""));
     }
 
-    /**
-     * Returns why a command must not enter the log, or null if the command is acceptable. This calls the codec, which
-     * may be slow.
-     */
-    private @Nullable String problem(CommandReader command) {
-        String unguaranteed = admission.guard().problem(command);
-        if (unguaranteed != null) {
-            return unguaranteed;
-        } else if (command.kind() == Command.Kind.RAISE) {
-            return Forwarder.ONLY_A_LEADER;
-        } else if (command.kind() == Command.Kind.SKIP) {
-            return Forwarder.ONLY_A_LEADER_SKIPS;
-        } else if (command.kind() != Command.Kind.APPLY) {
-            return null;
-        }
+    private @Nullable String payloadProblem(CommandReader command) {
         if (command.session() == MetadataUpdate.SESSION) {
             return "session " + command.session() + " is reserved for the members";
         }
@@ -300,7 +265,7 @@ public final class ClientService {
                 checked = true;
                 refusal = Permission.refusal(caller, Action.PROPOSE);
             }
-            return refusal != null ? refusal.text() : ClientService.this.problem(command);
+            return refusal != null ? refusal.text() : rules.problem(command);
         }
     }
 
@@ -403,8 +368,7 @@ public final class ClientService {
         Frame(Client client, ClientMessage.Submit submit, int count, @Nullable Permitted permitted, long nowNanos) {
             super(
                     client.account,
-                    admission.forClient(
-                            client.caller.name(), permitted != null ? permitted : ClientService.this::problem),
+                    admission.forClient(client.caller.name(), permitted != null ? permitted : rules),
                     submit.timeoutMillis(),
                     submit.sheds(),
                     submit.isPriority(),
@@ -413,6 +377,31 @@ public final class ClientService {
             this.id = submit.id();
             this.permitted = permitted;
             this.undropped = count;
+        }
+
+        @Override
+        long senderBytesMax() {
+            return waitingBytesMax;
+        }
+
+        @Override
+        boolean needsAuthorizer() {
+            return permitted != null;
+        }
+
+        @Override
+        void onDeferred(int leader) {
+            refuse(client, id, 0);
+        }
+
+        @Override
+        void onOverBudget(CommandReader commands, int leader) {
+            requestBudget.countShed(commands.count());
+            List<Result> results = new ArrayList<>(commands.count());
+            while (commands.next()) {
+                results.add(new Result(commands.session(), commands.sequence(), Status.OVERLOADED, Bytes.EMPTY));
+            }
+            send(client, results);
         }
 
         @Override

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.wire.CommandReader;
 
 /**
  * A frame of commands that a client or another member has sent to the leader. Its commands may be checked, proposed,
@@ -31,6 +32,15 @@ abstract class CommandFrame {
         this.isPriority = isPriority;
     }
 
+    /** Reports that no command was accepted, and that the sender must send the frame again in a moment. */
+    abstract void onDeferred(int leader);
+
+    /** Reports that no command was accepted, because the request budget has no room for the frame. */
+    abstract void onOverBudget(CommandReader commands, int leader);
+
+    /** Reports that the frame counts against the request budget, and is about to be checked. */
+    void onAccepted(int bytes) {}
+
     /**
      * Reports the rejected commands of a part, and returns whether the others may be proposed.
      *
@@ -46,6 +56,16 @@ abstract class CommandFrame {
 
     /** Reports that the commands have joined a backlog. This may be reported repeatedly. */
     void onDelayed() {}
+
+    /** {@return how much of the request budget the sender may hold} A single frame may be larger. */
+    long senderBytesMax() {
+        return Long.MAX_VALUE;
+    }
+
+    /** {@return whether the validator calls the application's authorizer} */
+    boolean needsAuthorizer() {
+        return false;
+    }
 
     /** {@return whether the sender may propose} If not, its refused commands must not affect any session. */
     boolean isAuthorized() {

@@ -7,8 +7,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes the commands that reach a leader through the {@link CommandCheck} to the {@link Batcher}. Commands bypass the
- * check thread if their check runs no application code. Owned by the event loop, except for {@link Check#perform}.
+ * Passes the commands that reach a leader through the {@link CommandCheck} to the {@link Batcher}. The frames of
+ * clients and of members take the same steps, and differ only in their {@link CommandFrame}. Commands bypass the check
+ * thread if their check runs no application code. Owned by the event loop, except for {@link Check#perform} and the
+ * validators.
  */
 public final class CommandIntake {
     private final CommandAdmission<?> admission;
@@ -60,14 +62,62 @@ public final class CommandIntake {
         }
     }
 
-    /** Adds the commands of a frame, which were already counted against their sender's account. */
-    void add(CommandReader commands, CommandFrame frame, boolean needsAuthorizer, int leader) {
+    /**
+     * Takes a frame that has reached the leader. The frame must pass the feature guard and the request budget as a
+     * whole. Then each command is checked, and is either skipped or added to a batch.
+     */
+    void add(CommandReader commands, CommandFrame frame, int leader) {
         int bytes = commands.commands().length();
-        if (bytes > 0 && (needsAuthorizer || admission.isEnabled() || !execution.hasFastDecode())) {
+        if (admission.guard().defers(commands)) {
+            frame.onDeferred(leader);
+            return;
+        }
+        if (!enterBudget(commands, frame, bytes)) {
+            frame.onOverBudget(commands, leader);
+            return;
+        }
+        frame.onAccepted(bytes);
+        if (bytes > 0 && (frame.needsAuthorizer() || admission.isEnabled() || !execution.hasFastDecode())) {
             check.add(new QueuedCommands(commands.commands(), commands.count(), frame), current);
         } else {
             enter(frame, bytes, BatchSplitter.of(commands, batcher.batchBytes(), frame.validator), true, leader);
         }
+    }
+
+    private static boolean enterBudget(CommandReader commands, CommandFrame frame, int bytes) {
+        boolean usesReserve = frame.isPriority || managesSession(commands);
+        long waitingBytes = frame.sender.bytes();
+        return (usesReserve || waitingBytes == 0 || waitingBytes + bytes <= frame.senderBytesMax())
+                && frame.sender.enter(commands.count(), bytes, usesReserve);
+    }
+
+    /** {@return whether a frame only opens, renews or closes a session} The reader stays before the first command. */
+    private static boolean managesSession(CommandReader commands) {
+        boolean manages = commands.count() == 1 && commands.next() && commands.kind() != Command.Kind.APPLY;
+        commands.rewind();
+        return manages;
+    }
+
+    /**
+     * Returns a validator with the rules for all received commands.
+     *
+     * @param payloads the sender's rule for the commands that have a payload. It calls the codec, which may be slow
+     */
+    BatchSplitter.CommandValidator validator(BatchSplitter.CommandValidator payloads) {
+        return command -> problem(command, payloads);
+    }
+
+    private @Nullable String problem(CommandReader command, BatchSplitter.CommandValidator payloads) {
+        String unguaranteed = admission.guard().problem(command);
+        if (unguaranteed != null) {
+            return unguaranteed;
+        }
+        return switch (command.kind()) {
+            case APPLY -> payloads.problem(command);
+            case RAISE -> "only the leader may raise the cluster's feature levels";
+            case SKIP -> "only the leader may skip a command";
+            case OPEN, KEEP_ALIVE, CLOSE -> null;
+        };
     }
 
     private void enter(CommandFrame frame, int bytes, BatchSplitter pieces, boolean leading, int leader) {

@@ -24,14 +24,6 @@ import org.slf4j.Logger;
 public final class Forwarder {
     private static final Logger LOG = NodeLog.of(Forwarder.class);
 
-    /**
-     * The reason for rejecting a command that would raise the cluster's feature levels. Only the leader may issue such
-     * a command.
-     */
-    static final String ONLY_A_LEADER = "only the leader may raise the cluster's feature levels";
-
-    static final String ONLY_A_LEADER_SKIPS = "only the leader may skip a command";
-
     /** From this size on, a forward is always confirmed, because sending it again would be expensive. */
     private static final int CONFIRMED_BYTES = 16 << 10;
 
@@ -47,6 +39,7 @@ public final class Forwarder {
     private final CommandIntake intake;
     private final CommandAdmission<?> admission;
     private final Execution<?, ?> execution;
+    private final BatchSplitter.CommandValidator rules;
     private final List<Command> commands = new ArrayList<>();
     private final List<@Nullable ProposeCall<?>> calls = new ArrayList<>(); // parallel to commands
     private int bytes;
@@ -76,6 +69,7 @@ public final class Forwarder {
         this.intake = intake;
         this.admission = admission;
         this.execution = execution;
+        this.rules = intake.validator(this::payloadProblem);
         this.lastId = firstId;
     }
 
@@ -158,21 +152,7 @@ public final class Forwarder {
                     e.getMessage());
             return;
         }
-        if (admission.guard().defers(commands)) {
-            outbox.send(from, new ControlMessage.ForwardRefused(forward.id(), false, leader));
-            return;
-        }
-        RequestBudget.Account sender = accountOf(from);
-        int size = forward.commands().length();
-        if (!sender.enter(commands.count(), size, forward.isPriority() || managesSession(commands))) {
-            outbox.send(from, new ControlMessage.ForwardRefused(forward.id(), true, leader));
-            return;
-        }
-        Frame frame = new Frame(from, sender, forward, commands.count(), nowNanos);
-        if (size >= CONFIRMED_BYTES || batcher.isDistant()) {
-            frame.onDelayed();
-        }
-        intake.add(commands, frame, false, leader);
+        intake.add(commands, new Frame(from, forward, commands.count(), nowNanos), leader);
     }
 
     private RequestBudget.Account accountOf(int member) {
@@ -182,31 +162,10 @@ public final class Forwarder {
         return senders.computeIfAbsent(member, any -> requestBudget.newAccount());
     }
 
-    /** {@return whether a frame only opens, renews or closes a session} The reader stays before the first command. */
-    static boolean managesSession(CommandReader commands) {
-        boolean manages = commands.count() == 1 && commands.next() && commands.kind() != Command.Kind.APPLY;
-        commands.rewind();
-        return manages;
-    }
-
-    /**
-     * Returns why a command must not enter the log, or null if the command is acceptable. This calls the codec, which
-     * may be slow.
-     */
-    private @Nullable String problem(CommandReader command) {
-        String unguaranteed = admission.guard().problem(command);
-        if (unguaranteed != null) {
-            return unguaranteed;
-        }
-        return switch (command.kind()) {
-            case APPLY ->
-                command.session() == MetadataUpdate.SESSION
-                        ? null
-                        : execution.problemOfForwarded(node, command.payload());
-            case RAISE -> ONLY_A_LEADER;
-            case SKIP -> ONLY_A_LEADER_SKIPS;
-            case OPEN, KEEP_ALIVE, CLOSE -> null;
-        };
+    private @Nullable String payloadProblem(CommandReader command) {
+        return command.session() == MetadataUpdate.SESSION
+                ? null
+                : execution.problemOfForwarded(node, command.payload());
     }
 
     /** A forwarded frame. Its sender learns of dropped commands only if they make up the entire frame. */
@@ -217,10 +176,10 @@ public final class Forwarder {
         private int unrejected;
         private boolean isConfirmed;
 
-        Frame(int from, RequestBudget.Account sender, ControlMessage.Forward forward, int count, long nowNanos) {
+        Frame(int from, ControlMessage.Forward forward, int count, long nowNanos) {
             super(
-                    sender,
-                    admission.forMember(from, Forwarder.this::problem),
+                    accountOf(from),
+                    admission.forMember(from, rules),
                     forward.timeoutMillis(),
                     forward.sheds(),
                     forward.isPriority(),
@@ -229,6 +188,23 @@ public final class Forwarder {
             this.id = forward.id();
             this.undropped = count;
             this.unrejected = count;
+        }
+
+        @Override
+        void onDeferred(int leader) {
+            drop(undropped, false, leader);
+        }
+
+        @Override
+        void onOverBudget(CommandReader commands, int leader) {
+            drop(undropped, true, leader);
+        }
+
+        @Override
+        void onAccepted(int bytes) {
+            if (bytes >= CONFIRMED_BYTES || batcher.isDistant()) {
+                onDelayed();
+            }
         }
 
         @Override

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.wire.CommandReader;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -10,6 +11,16 @@ final class RecordingFrame extends CommandFrame {
 
     RecordingFrame(RequestBudget.Account sender, int timeoutMillis, boolean sheds, long nowNanos) {
         super(sender, command -> null, timeoutMillis, sheds, false, nowNanos);
+    }
+
+    @Override
+    void onDeferred(int leader) {
+        throw new AssertionError("the frame has already passed the intake");
+    }
+
+    @Override
+    void onOverBudget(CommandReader commands, int leader) {
+        throw new AssertionError("the frame has already passed the intake");
     }
 
     @Override

@@ -222,21 +222,11 @@ final class RuntimeMutants {
                         "waiting.removeIf(chunk -> true, Batcher::drop);",
                         "waiting.removeIf(chunk -> { drop(chunk); return false; }, chunk -> {});"),
                 runtime(
-                        "calls/ClientService",
+                        "calls/CommandIntake",
                         "OVERLOADED_AND_PROPOSED",
-                        "a client's commands are rejected for overload but still proposed",
-                        """
-                                    send(client, results);
-                                    return;
-                                }
-                                Permitted\
-                        """,
-                        """
-                                    send(client, results);
-                                    commands.rewind();
-                                }
-                                Permitted\
-                        """),
+                        "a sender's commands are rejected for overload but still proposed",
+                        "frame.onOverBudget(commands, leader);\n            return;",
+                        "frame.onOverBudget(commands, leader);\n            commands.rewind();"),
                 runtime(
                         "calls/ClientQueries",
                         "CLIENTS_READ_WHAT_IS_THERE",
