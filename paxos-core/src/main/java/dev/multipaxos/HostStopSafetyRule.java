@@ -1,6 +1,7 @@
 package dev.multipaxos;
 
 import dev.multipaxos.HostStatus.ReplicaSet;
+import dev.multipaxos.runtime.status.Redundancy;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -20,18 +21,19 @@ final class HostStopSafetyRule {
     // The hosts' reports about their groups. The outer key is the set of hosts on which those groups run, and the inner
     // key is the reporting host.
     private final Map<List<Integer>, Map<Integer, ReplicaSet>> reports = new LinkedHashMap<>();
+    private final Map<Integer, NodeStatus> catalogs = new TreeMap<>();
     private final StopSafety catalog;
 
     private HostStopSafetyRule(Collection<HostStatus> statuses) {
         statuses.forEach(status -> responses.put(status.host(), status));
         for (HostStatus status : responses.values()) {
+            catalogs.put(status.host(), status.catalog());
             for (ReplicaSet set : status.replicaSets()) {
                 reports.computeIfAbsent(set.hosts(), hosts -> new HashMap<>()).put(status.host(), set);
             }
         }
         catalog = StopSafetyRule.evaluate(
-                responses.values().stream().map(HostStatus::catalog).toList(),
-                member -> response(member.node()).health());
+                catalogs.values(), member -> response(member.node()).health());
     }
 
     static StopSafety evaluate(Collection<HostStatus> statuses) {
@@ -65,9 +67,7 @@ final class HostStopSafetyRule {
                         && !catalog.unavailable().containsKey(host))
                 .filter(host -> isComplete(byHost.get(host), groups))
                 .toList();
-        List<Integer> remaining =
-                upToDate.stream().filter(host -> host != stopping).toList();
-        if (remaining.stream().anyMatch(candidate -> 2 * reachedBy(candidate, remaining) > hosts.size())) {
+        if (Redundancy.ofMajority(hosts, catalogs).whyNeeded(stopping, upToDate) == null) {
             return null;
         }
         List<Integer> others =
@@ -78,12 +78,5 @@ final class HostStopSafetyRule {
 
     private static boolean isComplete(@Nullable ReplicaSet set, int groups) {
         return set != null && set.groups() == groups && set.unavailable() == 0;
-    }
-
-    private long reachedBy(int candidate, List<Integer> remaining) {
-        return remaining.stream()
-                .filter(other ->
-                        other == candidate || response(candidate).inTouch().contains(other))
-                .count();
     }
 }

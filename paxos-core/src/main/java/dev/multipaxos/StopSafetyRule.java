@@ -2,24 +2,19 @@ package dev.multipaxos;
 
 import dev.multipaxos.NodeHealth.Problem;
 import dev.multipaxos.NodeHealth.Reason;
-import dev.multipaxos.core.Configuration;
-import dev.multipaxos.core.Quorums;
-import dev.multipaxos.core.Voter;
+import dev.multipaxos.runtime.status.Redundancy;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Computes a {@link StopSafety}. This class checks quorums with {@link Configuration}, the same class that the protocol
- * uses.
- */
+/** Computes a {@link StopSafety}. The quorums are checked by {@link Redundancy}, as for the verdict on a cluster. */
 final class StopSafetyRule {
 
     /** A member that lags this much would delay commands noticeably if a quorum needed it. */
@@ -28,7 +23,7 @@ final class StopSafetyRule {
     private final NodeStatus furthest;
     private final List<Integer> members;
     private final Map<Integer, NodeStatus> responses = new TreeMap<>();
-    private final Map<Integer, NodeStatus> available = new TreeMap<>();
+    private final List<Integer> available = new ArrayList<>();
     private final Map<Integer, String> unavailable = new TreeMap<>();
 
     private StopSafetyRule(
@@ -44,7 +39,7 @@ final class StopSafetyRule {
             if (reason != null) {
                 unavailable.put(member, reason);
             } else {
-                available.put(member, status);
+                available.add(member);
             }
         }
     }
@@ -86,69 +81,13 @@ final class StopSafetyRule {
         if (!furthest.membership().isSettled()) {
             return "a membership change is in progress";
         }
-        Configuration configuration = configuration();
-        if (configuration == null) {
+        NodeStatus.Members membership =
+                Redundancy.membership(responses.values(), members).orElse(null);
+        if (membership == null || membership.phase1() == 0) {
             return "the quorum system is unknown, because the members that respond run an earlier library version";
         }
-        List<NodeStatus> remaining = available.values().stream()
-                .filter(status -> status.node() != member)
-                .toList();
-        if (!isQuorum(configuration, remaining)) {
-            return "the remaining members would not form a quorum";
-        }
-        List<NodeStatus> candidates = remaining.stream()
-                .filter(status -> !status.membership().isWitness())
-                .toList();
-        if (candidates.isEmpty()) {
-            return "only witnesses would remain";
-        }
-        if (candidates.stream().noneMatch(candidate -> isQuorum(configuration, reachedBy(candidate, remaining)))) {
-            return "no remaining member that can lead is connected to a quorum";
-        }
-        return whyNoRestart(member);
-    }
-
-    /**
-     * Returns the current members and their quorums, or null if no member reports the quorum sizes. Members that run an
-     * earlier library version do not report their quorum sizes. This method therefore considers only members that
-     * report the sizes and have the current member list, and takes the sizes from the most up-to-date of those members.
-     */
-    private @Nullable Configuration configuration() {
-        return responses.values().stream()
-                .filter(status -> status.membership().phase1() > 0
-                        && status.membership().members().equals(members))
-                .max(Comparator.comparingLong(status -> status.log().executedSlot()))
-                .map(status -> configuration(status.membership()))
-                .orElse(null);
-    }
-
-    private static Configuration configuration(NodeStatus.Members membership) {
-        Map<Integer, String> zones = membership.zones();
-        List<Voter> voters = membership.members().stream()
-                .map(member -> new Voter(member, 0, zones.getOrDefault(member, "")))
-                .toList();
-        int count = zones.isEmpty() ? voters.size() : Set.copyOf(zones.values()).size();
-        return new Configuration(new Quorums(count, membership.phase1(), membership.phase2()), voters);
-    }
-
-    /**
-     * Checks the quorums of both phases. Phase 1 matters because an election is needed if the stopped member is the
-     * leader, or if the leader fails while that member is down.
-     */
-    private static boolean isQuorum(Configuration configuration, List<NodeStatus> voters) {
-        long votes = 0;
-        for (NodeStatus voter : voters) {
-            votes |= configuration.bit(voter.node());
-        }
-        return configuration.isPhase1Quorum(votes) && configuration.isPhase2Quorum(votes);
-    }
-
-    private static List<NodeStatus> reachedBy(NodeStatus candidate, List<NodeStatus> remaining) {
-        return remaining.stream()
-                .filter(other -> other.node() == candidate.node()
-                        || (candidate.peers().connected().contains(other.node())
-                                && other.peers().connected().contains(candidate.node())))
-                .toList();
+        String needed = Redundancy.of(membership, responses).whyNeeded(member, available);
+        return needed != null ? needed : whyNoRestart(member);
     }
 
     /**

@@ -79,12 +79,12 @@ final class GroupsAssessment {
         for (int host : set) {
             ReplicaSet report = reports.get(host);
             int working = report == null ? 0 : report.groups() - report.unavailable();
-            if (ready.contains(host) && working < groups) {
+            if (catalog.isAvailable(host) && working < groups) {
                 failed.put(host, groups - working);
-            } else if (ready.contains(host)) {
+            } else if (catalog.isAvailable(host)) {
                 certain.add(host);
             }
-            if (ready.contains(host) || silent.contains(host)) {
+            if (catalog.isAvailable(host) || silent.contains(host)) {
                 possible.add(host);
             }
         }

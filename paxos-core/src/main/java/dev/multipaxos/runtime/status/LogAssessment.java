@@ -6,7 +6,6 @@ import dev.multipaxos.NodeStatus;
 import dev.multipaxos.StopSafety;
 import dev.multipaxos.runtime.status.Verdict.Condition;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +40,7 @@ final class LogAssessment {
     private final Map<Integer, NodeHealth> healths = new TreeMap<>();
     private final Map<Integer, MemberState> states = new TreeMap<>();
     private final Redundancy redundancy;
+    private final List<Integer> available; // Includes members that are cut off, because another leader may reach them.
     private final List<Integer> leaders; // An isolated member may not know yet that it has been replaced.
     private final int servingLeader; // 0 if no leader can choose values.
 
@@ -59,14 +59,7 @@ final class LogAssessment {
         this.noun = noun;
         this.ids = ids;
         this.cluster = Verdict.nameIn(all);
-        // Members that run an earlier library version do not report the quorums.
-        this.membership = all.stream()
-                .filter(status -> status.membership().members().equals(safety.members()))
-                .max(Comparator.comparing(
-                                (NodeStatus status) -> status.membership().phase1() > 0)
-                        .thenComparingLong(status -> status.log().executedSlot()))
-                .orElseThrow()
-                .membership();
+        this.membership = Redundancy.membership(all, safety.members()).orElseThrow();
         for (NodeStatus status : all) {
             statuses.put(status.node(), status);
             healths.put(status.node(), health.apply(status));
@@ -77,9 +70,9 @@ final class LogAssessment {
         this.members = List.copyOf(known);
         this.phase1 = isOutdated ? 0 : membership.phase1();
         this.phase2 = isOutdated ? 0 : membership.phase2();
-        this.redundancy =
-                new Redundancy(members, isOutdated ? Map.of() : membership.zones(), Math.max(phase1, phase2), statuses);
+        this.redundancy = isOutdated ? Redundancy.ofMajority(members, statuses) : Redundancy.of(membership, statuses);
         members.forEach(member -> states.put(member, ownState(member, safety)));
+        this.available = in(MemberState.READY);
         this.leaders = all.stream()
                 .map(NodeStatus::leader)
                 .distinct()
@@ -152,7 +145,12 @@ final class LogAssessment {
 
     /** {@return the redundancy of a group that has majority quorums and runs on some of the members} */
     Redundancy redundancyOf(List<Integer> hosts) {
-        return new Redundancy(hosts, Map.of(), 0, statuses);
+        return Redundancy.ofMajority(hosts, statuses);
+    }
+
+    /** {@return whether a member counts towards the tolerance} */
+    boolean isAvailable(int member) {
+        return available.contains(member);
     }
 
     boolean serves() {
@@ -203,7 +201,9 @@ final class LogAssessment {
         if (phase1 == 0) {
             return Tolerance.UNKNOWN;
         }
-        Tolerance tolerance = redundancy.tolerance(in(MemberState.READY), in(MemberState.READY, MemberState.UNKNOWN));
+        List<Integer> possible = new ArrayList<>(available);
+        possible.addAll(in(MemberState.UNKNOWN));
+        Tolerance tolerance = redundancy.tolerance(available, possible);
         // Until a change has settled, the log also needs a quorum of the former members, which no status lists.
         return membership.isSettled() ? tolerance : tolerance.and(Tolerance.UNKNOWN);
     }
@@ -273,11 +273,10 @@ final class LogAssessment {
     }
 
     private String zoneTolerance() {
-        List<Integer> ready = in(MemberState.READY);
-        if (membership.zones().isEmpty() || tolerance().least() <= 0 || !redundancy.isMesh(ready)) {
+        if (membership.zones().isEmpty() || tolerance().least() <= 0 || !redundancy.isMesh(available)) {
             return "";
         }
-        int zones = redundancy.spareZones(ready);
+        int zones = redundancy.spareZones(available);
         if (zones > 0) {
             return " or the loss of " + zones + (zones == 1 ? " zone" : " zones");
         }

@@ -328,6 +328,48 @@ class VerdictTest {
     }
 
     @Test
+    void the_verdict_and_the_stop_rule_agree_with_zones_silent_members_and_broken_links_to_the_leader() {
+        Random random = new Random(2);
+        int tolerant = 0;
+        for (int round = 0; round < 2_000; round++) {
+            int size = 3 + random.nextInt(5);
+            cluster(size);
+            boolean isHosted = random.nextInt(3) == 0;
+            if (isHosted) {
+                healthyGroups(members.stream()
+                        .filter(id -> id == size || random.nextInt(4) > 0)
+                        .toArray(Integer[]::new));
+            } else if (random.nextBoolean()) {
+                int count = 1 + random.nextInt(size);
+                int phase1 = 1 + random.nextInt(count);
+                Map<Integer, String> zones = new HashMap<>();
+                members.forEach(id -> zones.put(id, "zone-" + id % count));
+                all(member -> member.zones(zones).quorums(phase1, count + 1 - phase1));
+            }
+            for (int id = 2; id <= size; id++) {
+                switch (random.nextInt(16)) {
+                    case 0 -> down(id);
+                    case 1 -> responding.remove(isHosted ? 0 : id); // A silent host may have unknown groups.
+                    case 2 -> member(id).executedSlot(1);
+                    case 3 -> member(id).ownVersion(isHosted ? 0 : Integer.MAX_VALUE);
+                    case 4, 5, 6, 7, 8 -> brokenLinks.add(Set.of(id, 1 + random.nextInt(id - 1)));
+                    default -> {}
+                }
+            }
+            List<HostStatus> hosts = statuses().stream().map(this::host).toList();
+            String tolerance = (isHosted ? Verdict.ofHosts(hosts) : Verdict.ofNodes(statuses())).tolerance();
+            boolean isSafe = (isHosted ? StopSafety.ofHosts(hosts) : StopSafety.of(statuses())).isSafe();
+            if (!tolerance.isEmpty()) { // Only a cluster that serves has a tolerance.
+                assertThat(tolerance.matches("tolerates (at least )?[1-9].*"))
+                        .as("round %d: %s", round, tolerance)
+                        .isEqualTo(isSafe);
+                tolerant += isSafe ? 1 : 0;
+            }
+        }
+        assertThat(tolerant).isBetween(200, 1_800);
+    }
+
+    @Test
     void the_weakest_group_decides_if_it_is_weaker_than_the_catalog() {
         cluster(5);
         assertThat(hosts()).isEqualTo("healthy, tolerates 2 more failures.");
