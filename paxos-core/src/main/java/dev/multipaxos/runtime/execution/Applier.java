@@ -199,6 +199,7 @@ public final class Applier implements Job {
     private final Mailbox<? extends ExecutionEvents> mailbox;
     private final Meters meters;
     private final LongSupplier nanoTime;
+    private final ApplyStall stall;
 
     private final BatchQueue<Task> tasks = new BatchQueue<>();
     private volatile boolean stopping;
@@ -235,7 +236,7 @@ public final class Applier implements Job {
             CompletionSink completionSink,
             Mailbox<? extends ExecutionEvents> mailbox,
             Meters meters) {
-        this(execution, snapshots, executed, completionSink, mailbox, meters, () -> 0);
+        this(execution, snapshots, executed, completionSink, mailbox, meters, () -> 0, new ApplyStall());
     }
 
     /**
@@ -254,7 +255,9 @@ public final class Applier implements Job {
             CompletionSink completionSink,
             Mailbox<? extends ExecutionEvents> mailbox,
             Meters meters,
-            LongSupplier nanoTime) {
+            LongSupplier nanoTime,
+            ApplyStall stall) {
+        this.stall = stall;
         this.nanoTime = nanoTime;
         this.execution = execution;
         this.snapshots = snapshots;
@@ -270,7 +273,9 @@ public final class Applier implements Job {
     public void execute(long slot, Value value) {
         backlogBytes.addAndGet(value.bytes() + SLOT_OVERHEAD_BYTES);
         queuedUpTo = slot;
-        tasks.add(new Execute(slot, value, nanoTime.getAsLong()));
+        long nowNanos = nanoTime.getAsLong();
+        stall.onQueued(slot, nowNanos);
+        tasks.add(new Execute(slot, value, nowNanos));
     }
 
     /**
@@ -325,6 +330,7 @@ public final class Applier implements Job {
         long finished = executed;
         if (finished < queuedUpTo && finished == checkedSlot) {
             completionSink.hurry();
+            stall.onLongSlot();
         }
         checkedSlot = finished < queuedUpTo ? finished : -1;
     }
@@ -439,6 +445,11 @@ public final class Applier implements Job {
         return backlogBytes.get();
     }
 
+    /** {@return the measurement of a stall of the state machine} Any thread may read it. */
+    public ApplyStall stall() {
+        return stall;
+    }
+
     /** {@return the last finished slot and its times} Any thread may call this. */
     public ApplyProgress progress() {
         return progress;
@@ -504,6 +515,16 @@ public final class Applier implements Job {
 
     /** Runs up to {@code most} waiting tasks, in order. */
     public void work(int most) {
+        flushedNanos = nanoTime.getAsLong();
+        stall.onRunning(flushedNanos);
+        try {
+            runTasks(most);
+        } finally {
+            stall.onIdle();
+        }
+    }
+
+    private void runTasks(int most) {
         List<Task> taken = leftOver;
         if (taken == null) {
             taken = tasks.poll();
@@ -512,7 +533,6 @@ public final class Applier implements Job {
             tasks.poll(taken);
         }
         int count = Math.min(most, taken.size());
-        flushedNanos = nanoTime.getAsLong();
         leftOver = count == taken.size() ? null : taken.subList(count, taken.size());
         for (int i = 0; i < count && !stopping; i++) {
             taken.set(i, DONE).run(this);
@@ -543,12 +563,14 @@ public final class Applier implements Job {
         }
         Meters.TimerSample sample = meters.apply();
         long startNanos = nanoTime.getAsLong();
+        stall.onProgress(startNanos);
         completionSink.executes(slot);
         execution.execute(slot, value, completionSink);
         meters.applied(sample, slot, value);
         long nowNanos = nanoTime.getAsLong();
         addApplyNanos(nowNanos - startNanos);
         progress = progress.after(slot, snapshots.execution().appliedCommands(), queuedNanos, startNanos, nowNanos);
+        stall.onFinished(slot, nowNanos);
         executed = slot;
         runWaiting();
         if (executed % PUBLISH_SLOTS == 0 || nowNanos - flushedNanos >= PUBLISH_NANOS) {
@@ -663,6 +685,7 @@ public final class Applier implements Job {
         LOG.info("restored a snapshot of slot {}, {} bytes; was at slot {}", id.slot(), id.bytes(), executed);
         completionSink.skipped(); // before any command after the snapshot is executed
         progress = progress.skippedTo(id.slot(), nanoTime.getAsLong());
+        stall.onFinished(id.slot(), progress.finishedNanos());
         executed = id.slot();
         installed = executed;
         keptUpTo = executed;

@@ -52,7 +52,8 @@ final class ApplyAssembly {
                 new CallOutcomes(new ProposalOutcomes(session, mailbox), outcomes),
                 mailbox,
                 context.environment().meters(),
-                context.time()::nanoTime);
+                context.time()::nanoTime,
+                timer.stall());
         applier.begin(recovered.initialSnapshotState().snapshot().slot(), context.replayNanos());
     }
 

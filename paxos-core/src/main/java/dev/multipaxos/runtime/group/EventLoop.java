@@ -8,7 +8,6 @@ import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.clock.LeaseClock;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
 import dev.multipaxos.runtime.leadership.Leadership;
-import dev.multipaxos.runtime.loop.ApplyStallDetector;
 import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.LoopEvent;
@@ -54,7 +53,6 @@ public final class EventLoop {
     private final PeerMessageDispatcher frames;
     private final EventDispatcher eventDispatcher;
     private final BooleanSupplier mayReadFromQuorum = this::mayReadFromQuorum; // allocated once, not per turn
-    private final ApplyStallDetector execution = new ApplyStallDetector();
 
     private Participation participation = Participation.FULL;
     private @Nullable CallsAwaitingJoin awaitingJoin; // null once the member may serve calls
@@ -267,10 +265,6 @@ public final class EventLoop {
         parts.flow().updateTimeouts(driver, stretch);
         tick(ticks);
         parts.bootstrapBarrier().sendRequests(nowNanos);
-        long finished = parts.apply().finishedUpTo();
-        boolean isWaiting = finished < replica.chosenUpTo() && !replica.isRebuilding();
-        long progress = finished + parts.leaderFitness().finishedCommands(nowNanos);
-        execution.update(progress, isWaiting, nowNanos);
         leadership.publish();
     }
 
@@ -364,7 +358,7 @@ public final class EventLoop {
 
     /** {@return how long the state machine has had pending work without making progress} */
     Duration executing() {
-        return execution.stallDuration(time.nanoTime());
+        return Duration.ofNanos(parts.apply().stall().waitingNanos(time.nanoTime()));
     }
 
     /** {@return how many frames of other members were refused} */

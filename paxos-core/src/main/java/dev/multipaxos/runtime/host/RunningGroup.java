@@ -83,7 +83,7 @@ final class RunningGroup {
 
     /** {@return how long the state machine has been running without finishing a command} Any thread may call this. */
     long executingNanos(long nowNanos) {
-        return Math.min(work.executingNanos(nowNanos), parts.fitnessReports().sinceProgressNanos(nowNanos));
+        return parts.apply().stall().runningNanos(nowNanos);
     }
 
     // ---- events

@@ -4,10 +4,7 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.wire.peer.ControlMessage.Fitness;
 import java.util.function.LongSupplier;
 
-/**
- * Watches a member's state machine from the event loop, so that a hung apply thread cannot hide its own state. Owned by
- * the event loop.
- */
+/** Samples the measurements of a member's state machine for its fitness report. Owned by the event loop. */
 final class ApplyGauge {
     /** Applying matters to throughput if the process spends this share of one thread on it. */
     private static final double HEAVY_SHARE = 0.25;
@@ -24,11 +21,10 @@ final class ApplyGauge {
     private final LagTracker lag = new LagTracker();
 
     private long executed;
-    private long sampledCommands;
-    private boolean isStalled; // Whether a slot has been waiting since the last update.
     private long stallNanos;
     private volatile long lagNanos;
     private long updatedNanos;
+    private long resumedNanos; // The end of the last gap between two samples.
 
     // The timer's totals at the start of the current window, and the results of the previous window.
     private long windowNanos;
@@ -43,12 +39,13 @@ final class ApplyGauge {
         this.replica = replica;
         this.rules = rules;
         this.updatedNanos = nowNanos;
+        this.resumedNanos = nowNanos;
         this.windowNanos = nowNanos;
     }
 
     /**
-     * Takes a sample. A gap between two samples counts as at most one period of a stall, because the whole process may
-     * have been paused.
+     * Takes a sample. A gap of more than two periods may have been a pause of the whole process. The apply thread then
+     * gets a period to resume, during which a stall counts as at most two periods.
      *
      * @param processShare the share of one thread that all state machines of the process have recently used
      * @param turnNanos when the caller's turn began. A host's turn begins before the turns that it gives its groups, so
@@ -56,19 +53,17 @@ final class ApplyGauge {
      */
     void update(double processShare, long turnNanos) {
         long nowNanos = turnNanos - updatedNanos < 0 ? updatedNanos : turnNanos;
-        long finished = executedUpTo.getAsLong();
-        boolean isWaiting = finished < replica.chosenUpTo() && !replica.isRebuilding();
-        long commands = timer.sampleCommands(nowNanos);
-        if (isWaiting && isStalled && finished == executed && commands == sampledCommands) {
-            stallNanos += Math.min(nowNanos - updatedNanos, rules.periodNanos());
-        } else { // A host may take its first sample long after the slot began.
-            stallNanos = isWaiting ? Math.min(timer.executingNanos(nowNanos), 2 * rules.periodNanos()) : 0;
+        long gapNanos = 2 * rules.periodNanos();
+        if (nowNanos - updatedNanos > gapNanos) {
+            resumedNanos = nowNanos;
         }
-        isStalled = isWaiting;
-        executed = finished;
-        sampledCommands = commands;
+        executed = executedUpTo.getAsLong();
+        stallNanos = timer.stall().waitingNanos(nowNanos);
+        if (nowNanos - resumedNanos < rules.periodNanos()) {
+            stallNanos = Math.min(stallNanos, gapNanos);
+        }
         updatedNanos = nowNanos;
-        lagNanos = lag.update(replica.knownUpTo(), finished, nowNanos);
+        lagNanos = lag.update(replica.knownUpTo(), executed, nowNanos);
         if (nowNanos - windowNanos >= rules.windowNanos() - rules.periodNanos()) {
             endWindow(processShare, nowNanos);
         }
@@ -83,7 +78,7 @@ final class ApplyGauge {
                     && (processShare >= HEAVY_SHARE
                             || (commandNanos >= HEAVY_COMMAND_NANOS && nanos >= RARE_SHARE * (nowNanos - windowNanos)));
         } else {
-            isHeavy &= isStalled;
+            isHeavy &= timer.stall().isWaiting();
         }
         totalCommands += commands;
         totalNanos += nanos;

@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.leadership;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.calls.CommandCosts;
+import dev.multipaxos.runtime.execution.ApplyStall;
 import dev.multipaxos.runtime.execution.ResultSink;
 import dev.multipaxos.runtime.execution.SlotExecution;
 import dev.multipaxos.runtime.loop.TimeSource;
@@ -16,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * Measures how long the state machine takes to apply commands. All members apply the same commands, so their times are
  * comparable. The time to deliver results is left out, because it includes the application's callbacks, which mostly
  * run on the leader. That takes two clock reads per command, and is skipped while commands are too cheap to matter.
- * The totals also advance within a long slot, so that a slow state machine can be told from one that hangs.
+ * Within a long slot, the totals advance and {@link ApplyStall} learns of the progress, so that a slow state machine
+ * can be told from one that hangs.
  *
  * <p>Owned by the apply thread. Any thread may read the totals.
  */
@@ -27,15 +29,13 @@ public final class ApplyTimer implements SlotExecution, ResultSink {
     /** After a slot of expensive commands, each command is timed for this many slots. */
     private static final int EXACT_SLOTS = 16;
 
-    /** Within a slot, the totals advance with the first command that ends this long after their last advance. */
-    private static final long ADVANCE_NANOS = 50_000_000;
-
     /** The slowest slot is remembered for this multiple of its duration. */
     private static final int REMEMBERED = 3;
 
     private final SlotExecution execution;
     private final TimeSource time;
     private final CommandCosts costs = new CommandCosts();
+    private final ApplyStall stall = new ApplyStall();
     private ResultSink sink = ResultSink.NONE;
     private int exactSlots;
     private int slotCommands;
@@ -47,11 +47,9 @@ public final class ApplyTimer implements SlotExecution, ResultSink {
     // The part of the current slot that the totals already contain.
     private int countedCommands;
     private long countedNanos;
+    private long advancedNanos; // when the slot began or the totals last advanced
 
     private volatile @Nullable LongAdder processNanos;
-    private volatile long advancedNanos; // when the slot began or the totals last advanced; 0 between slots
-    private volatile long endedNanos; // when the last slot ended; 0 before the first
-    private volatile boolean isSlotLong; // set by the event loop, because cheap commands read no clock
     private volatile long totalNanos;
     private volatile long totalCommands;
     private volatile long slowestNanos;
@@ -79,14 +77,9 @@ public final class ApplyTimer implements SlotExecution, ResultSink {
         countedNanos = 0;
         startNanos = time.nanoTime();
         commandStartNanos = startNanos;
-        advancedNanos = startNanos | 1;
+        advancedNanos = startNanos;
         execution.execute(slot, value, this);
         long endNanos = time.nanoTime();
-        endedNanos = endNanos | 1;
-        advancedNanos = 0;
-        if (isSlotLong) {
-            isSlotLong = false;
-        }
 
         int commands = Math.max(1, slotCommands);
         long nanos = endNanos - startNanos - deliveryNanos;
@@ -116,13 +109,14 @@ public final class ApplyTimer implements SlotExecution, ResultSink {
     public void ended(CommandReader command, Status status, Bytes result) {
         slotCommands++;
         untimedSessionId = command.kind() == Command.Kind.APPLY ? command.session() : 0;
-        if (exactSlots == 0 && !isSlotLong) {
+        if (exactSlots == 0 && !stall.isSlotLong()) {
             sink.ended(command, status, result);
         } else {
             long endNanos = time.nanoTime();
-            if (endNanos - advancedNanos >= ADVANCE_NANOS) {
+            if (endNanos - advancedNanos >= ApplyStall.RESOLUTION_NANOS) {
                 advance(slotCommands, endNanos - startNanos - deliveryNanos);
-                advancedNanos = endNanos | 1;
+                advancedNanos = endNanos;
+                stall.onProgress(endNanos);
             }
             sink.ended(command, status, result);
             long deliveredNanos = time.nanoTime();
@@ -143,33 +137,16 @@ public final class ApplyTimer implements SlotExecution, ResultSink {
         return costs;
     }
 
+    public ApplyStall stall() {
+        return stall;
+    }
+
     long totalNanos() {
         return totalNanos;
     }
 
     long totalCommands() {
         return totalCommands;
-    }
-
-    /** Returns {@link #totalCommands}, and makes sure that the total advances within the current slot if it is long. */
-    long sampleCommands(long nowNanos) {
-        if (executingNanos(nowNanos) >= ADVANCE_NANOS) {
-            isSlotLong = true;
-        }
-        return totalCommands;
-    }
-
-    /** {@return how long the current slot has been executing without advancing the totals; 0 between slots} */
-    long executingNanos(long nowNanos) {
-        long advanced = advancedNanos;
-        return advanced == 0 ? 0 : Math.max(0, nowNanos - advanced);
-    }
-
-    /** {@return the time since a slot began or ended, or the totals advanced; Long.MAX_VALUE before the first slot} */
-    long sinceProgressNanos(long nowNanos) {
-        long advanced = advancedNanos;
-        long last = advanced == 0 ? endedNanos : advanced;
-        return last == 0 ? Long.MAX_VALUE : Math.max(0, nowNanos - last);
     }
 
     /** {@return the duration of the slowest recent slot} */

@@ -113,20 +113,12 @@ public final class FitnessReports {
         return gauge.lagNanos();
     }
 
-    /** {@return the time since the state machine last made progress} Any thread may call this. */
-    public long sinceProgressNanos(long nowNanos) {
-        return timer.sinceProgressNanos(nowNanos);
-    }
-
-    long finishedCommands(long nowNanos) {
-        return timer.sampleCommands(nowNanos);
-    }
-
     boolean isHeavy() {
         return gauge.isHeavy();
     }
 
-    long stallNanos() {
+    /** {@return the stall of this member's state machine, as of the last sample} */
+    public long stallNanos() {
         return gauge.stallNanos();
     }
 

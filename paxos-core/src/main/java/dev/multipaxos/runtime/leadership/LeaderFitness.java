@@ -147,11 +147,6 @@ public final class LeaderFitness {
         return reports.stallNanos() >= rules.periodNanos();
     }
 
-    /** {@return a count that grows whenever the state machine finishes commands, even within a long slot} */
-    public long finishedCommands(long nowNanos) {
-        return reports.finishedCommands(nowNanos);
-    }
-
     // ---- hangs
 
     private boolean leavesBecauseOfHang(long elapsedNanos, long nowNanos) {

@@ -78,13 +78,16 @@ class ApplierProgressTest {
             WitnessStateMachine.CODEC,
             WitnessStateMachine.CODEC,
             new Sessions(SessionRules.STANDARD));
+    private long nowNanos = 1;
     private final Applier apply = new Applier(
             witness,
             new SnapshotRestorer(store, HeapSnapshots.FOUNDING, witness),
             0,
             new RecordingSink(),
             mailbox,
-            meters);
+            meters,
+            () -> nowNanos,
+            new ApplyStall());
 
     private void execute(long from, long to) {
         for (long slot = from; slot <= to; slot++) {
@@ -136,6 +139,31 @@ class ApplierProgressTest {
         assertThat(events)
                 .containsExactly(
                         "executes 1", "ended", "measured 1", "executes 2", "ended", "measured 2", "flush", "forced");
+    }
+
+    @Test
+    void other_work_that_hangs_occupies_the_thread_and_stalls_a_slot_from_when_it_is_queued() {
+        ApplyStall stall = apply.stall();
+        List<Long> stalls = new ArrayList<>();
+        execute(1, 1);
+        work();
+        nowNanos += 1_000;
+        apply.run(() -> {
+            nowNanos += 100;
+            stalls.addAll(List.of(stall.runningNanos(nowNanos), stall.waitingNanos(nowNanos)));
+            execute(2, 2);
+            nowNanos += 20;
+            execute(3, 3);
+            stalls.addAll(List.of(stall.runningNanos(nowNanos), stall.waitingNanos(nowNanos)));
+        });
+        work();
+        assertThat(stalls).containsExactly(100L, 0L, 120L, 20L);
+
+        nowNanos += 10; // The slots now wait for a thread.
+        assertThat(stall.runningNanos(nowNanos)).isZero();
+        assertThat(stall.waitingNanos(nowNanos)).isEqualTo(30);
+        work();
+        assertThat(stall.waitingNanos(nowNanos + 1_000)).isZero();
     }
 
     @Test

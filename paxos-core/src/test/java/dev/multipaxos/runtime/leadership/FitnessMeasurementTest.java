@@ -123,6 +123,23 @@ class FitnessMeasurementTest {
     }
 
     @Test
+    void a_pause_of_the_process_is_no_hang_unless_the_stall_outlasts_it() {
+        Replica replica = new Replica(1, Configuration.majority(1, 2, 3), Parameters.DEFAULT, Durable.EMPTY);
+        FitnessRules rules = FitnessRules.of(Timing.defaults());
+        ApplyTimer timer = timer(0);
+        ApplyGauge gauge = new ApplyGauge(timer, () -> 0, replica, rules, 0);
+        timer.stall().onQueued(1, 0);
+        gauge.update(0, MILLI);
+
+        gauge.update(0, 60_000 * MILLI);
+        gauge.update(0, 60_001 * MILLI);
+        assertThat(gauge.report().stallNanos()).isLessThan(rules.windowNanos());
+
+        gauge.update(0, 60_000 * MILLI + rules.periodNanos());
+        assertThat(gauge.report().stallNanos()).isEqualTo(60_000 * MILLI + rules.periodNanos());
+    }
+
+    @Test
     void a_distance_excludes_the_time_that_the_peer_held_the_report_and_ignores_a_pause() {
         DistanceTracker link = new DistanceTracker(0);
         link.onEcho(new Echo(7, link.echo(1).sentNanos(), 200 * MILLI), 1 + 280 * MILLI);

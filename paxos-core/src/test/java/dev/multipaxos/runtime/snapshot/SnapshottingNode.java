@@ -18,6 +18,7 @@ import dev.multipaxos.runtime.calls.ClientOutcomes;
 import dev.multipaxos.runtime.calls.ProposalOutcomes;
 import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.execution.Applier;
+import dev.multipaxos.runtime.execution.ApplyStall;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.ExecutionEvents;
 import dev.multipaxos.runtime.execution.IntervalDigest;
@@ -159,7 +160,8 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
                         new ClientOutcomes(1_000, calls)),
                 mailbox,
                 meters,
-                () -> nowNanos);
+                () -> nowNanos,
+                new ApplyStall());
         job = new SnapshotJob(1, HeapSnapshots.FOUNDING, store, mailbox, new StoppedClock(), meters);
         JournalWriter writer = new JournalWriter(storage(), 1, journalMetadata, new Mailbox<JournalEvents>(100));
         journal = JournalHost.onThread(writer, () -> {});

@@ -23,7 +23,6 @@ final class LeakCheckExclusions {
             core.Members *
             core.Recovery complete covered reportedSlots top unknown
             runtime.group.EventLoop reportedExecuted ticksSinceHeartbeat
-            runtime.loop.ApplyStallDetector executed
             runtime.leadership.Leadership chosenAtElection
             runtime.execution.Applier executed installed readsUpTo
             runtime.execution.ExecutedHistory *

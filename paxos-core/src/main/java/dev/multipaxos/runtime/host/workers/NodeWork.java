@@ -22,7 +22,6 @@ public final class NodeWork {
     private volatile boolean stopped;
     private volatile boolean isSnapshotQueued;
     private volatile long transferDueNanos = Long.MAX_VALUE;
-    private volatile long executingSinceNanos; // 0 while the state machine is idle
 
     public NodeWork(
             WorkerPools pools,
@@ -72,14 +71,6 @@ public final class NodeWork {
         return due == Long.MAX_VALUE ? due : due - nowNanos;
     }
 
-    /**
-     * {@return how long the state machine has been running without returning, in nanoseconds} Any thread may call this.
-     */
-    public long executingNanos(long nowNanos) {
-        long since = executingSinceNanos;
-        return since == 0 ? 0 : Math.max(0, nowNanos - since);
-    }
-
     /** Stops starting new work, and releases the resources held by transfers. Any thread may call this. */
     public void stop() {
         stopped = true;
@@ -88,7 +79,6 @@ public final class NodeWork {
 
     private void apply() {
         long startNanos = time.nanoTime();
-        executingSinceNanos = startNanos | 1;
         try {
             while (!stopped && node.apply().hasWork()) {
                 node.apply().work(TASKS_AT_ONCE);
@@ -101,7 +91,6 @@ public final class NodeWork {
             stopped = true; // Stop immediately, because a slot is only partly applied.
             throw e;
         } finally {
-            executingSinceNanos = 0;
             scheduleSnapshot(); // Even after a failure, a captured snapshot must be released.
         }
     }

@@ -10,6 +10,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import dev.multipaxos.NodeHealth.Reason;
 import dev.multipaxos.runtime.monitoring.HealthLog;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -20,6 +21,7 @@ import org.slf4j.LoggerFactory;
 /** Tests that health tells a slow state machine from a hung one, and needs no help from the apply thread. */
 class ApplyHealthTest {
     private static final int BYTES = 20;
+    private static final Duration SAMPLE_AGE_MAX = Duration.ofMillis(500);
 
     /** Proposes many commands at once, so that they share a few slots. */
     private static void proposeBurst(ResourceCluster cluster, int commands) {
@@ -110,6 +112,39 @@ class ApplyHealthTest {
             assertThat(cluster.passUntil(10 * SECOND, () -> cluster.leader() != slow))
                     .isTrue();
         });
+    }
+
+    @Test
+    void status_health_and_fitness_see_the_same_stall() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            cluster.start();
+            ResourceProcess leader = cluster.node(cluster.leader());
+            cluster.nodes().forEach(each -> each.applyMicros = ResourceProcess.FOREVER); // No transfer would help.
+            proposeBurst(cluster, 1);
+            cluster.await("the stall lasts 5 s", () -> {
+                boolean isLong = leader.executing(0).toSeconds() >= 5;
+                assertThat(reportsHang(cluster, leader.id())).isEqualTo(isLong);
+                return isLong;
+            });
+
+            for (int i = 0; i < 20; i++) {
+                cluster.pass(130 * MILLI);
+                Duration stall = leader.executing(0);
+                assertThat(leader.group(0).status().log().executing()).isEqualTo(stall);
+                assertThat(problems(cluster, leader.id())).contains(" " + stall.toSeconds() + " s");
+                assertThat(fitnessStall(leader)).isBetween(stall.minus(SAMPLE_AGE_MAX), stall);
+            }
+
+            cluster.nodes().forEach(each -> each.applyMicros = 0);
+            cluster.pass(2 * SECOND);
+            assertThat(leader.executing(0)).isZero();
+            assertThat(reportsHang(cluster, leader.id())).isFalse();
+            assertThat(fitnessStall(leader)).isZero();
+        });
+    }
+
+    private static Duration fitnessStall(ResourceProcess process) {
+        return Duration.ofNanos(process.group(0).assembly().fitnessReports().stallNanos());
     }
 
     @Test

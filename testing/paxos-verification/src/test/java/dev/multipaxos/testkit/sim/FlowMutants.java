@@ -102,11 +102,11 @@ final class FlowMutants {
                                 "true")
                         .foundBy(MEMBERS + "leadership_does_not_chase_a_slowness_that_keeps_moving"),
                 Mutant.runtime(
-                                "group/EventLoop",
+                                "execution/ApplyStall",
                                 "HEALTH_NEEDS_APPLY_THREAD",
                                 "the apply thread measures its own stall, so health misses a hang",
-                                "execution.update(progress, isWaiting, nowNanos);",
-                                "parts.apply().runBeforeNext(() -> execution.update(progress, isWaiting, nowNanos));")
+                                "stallNanos(waitingSinceNanos, nowNanos)",
+                                "stallNanos(waitingSinceNanos, progressNanos)")
                         .foundBy(HEALTH),
                 Mutant.runtime(
                                 "node/NodeLoop",

@@ -91,7 +91,8 @@ final class ResourceHost extends ResourceProcess {
         return requireNonNull(runtime().catalog().group(String.valueOf(group))).id();
     }
 
-    private GroupRuntime<Bytes, Long> node(int group) {
+    @Override
+    GroupRuntime<Bytes, Long> group(int group) {
         return requireNonNull(running(group), "the group is not open").node();
     }
 
@@ -142,17 +143,24 @@ final class ResourceHost extends ResourceProcess {
 
     @Override
     CompletableFuture<Long> propose(int group, Bytes command, Duration deadline) {
-        return node(group).propose(command, deadline);
+        return group(group).propose(command, deadline);
     }
 
     @Override
     CompletableFuture<Long> snapshot(int group) {
-        return node(group).snapshot();
+        return group(group).snapshot();
     }
 
     @Override
     CompletableFuture<Integer> transferLeadership(int group, int to) {
-        return node(group).transferLeadership(to, cluster.deadline);
+        return group(group).transferLeadership(to, cluster.deadline);
+    }
+
+    @Override
+    Duration executing(int group) {
+        return requireNonNull(runtime().calls().find(type, String.valueOf(group)))
+                .status()
+                .executing();
     }
 
     @Override

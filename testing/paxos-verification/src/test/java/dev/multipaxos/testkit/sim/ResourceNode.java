@@ -9,6 +9,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.config.NodeSettings;
+import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.node.SteppedNode;
@@ -120,6 +121,16 @@ final class ResourceNode extends ResourceProcess {
     @Override
     CompletableFuture<Integer> transferLeadership(int group, int to) {
         return node().transferLeadership(to, cluster.deadline);
+    }
+
+    @Override
+    GroupRuntime<Bytes, Long> group(int group) {
+        return node().group();
+    }
+
+    @Override
+    Duration executing(int group) {
+        return node().status().log().executing();
     }
 
     @Override

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import dev.multipaxos.NodeHealth;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.testkit.MemoryStorage;
@@ -90,6 +91,11 @@ abstract class ResourceProcess extends SimulatedProcess {
     abstract CompletableFuture<Integer> transferLeadership(int group, int to);
 
     abstract NodeHealth health();
+
+    abstract GroupRuntime<Bytes, Long> group(int group);
+
+    /** {@return the stall of a group's state machine, as the status of this process reports it} */
+    abstract Duration executing(int group);
 
     // ---- lifecycle
 
