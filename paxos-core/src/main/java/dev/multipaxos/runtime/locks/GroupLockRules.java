@@ -32,19 +32,19 @@ final class GroupLockRules {
 
     static LockReply apply(LockRules rules, MemoryRecords store, long logTimeMillis, LockUpdate update) {
         LockRequest request = update.request();
-        LockRecords records = new LockRecords(store::get);
+        LockRecords records = new LockRecords(store);
         if (request.kind() == Kind.RELEASE) {
             store.put(releasedKey(request.claim()), encode(request.claim()));
         } else if (request.kind() == Kind.JOIN) {
             if (Arrays.equals(store.get(releasedKey(request.claim())), encode(request.claim()))) {
                 return records.queue(request.name()).reply(0);
             } else if (store.bytes() >= LockRules.TABLE_BYTES_MAX
-                    && records.queue(request.name()).find(request.claim()) < 0) {
+                    && records.queue(request.name()).find(request.claim()) == null) {
                 return LockReply.of(LockReply.TABLE_FULL);
             }
         }
         keepLead(store, records, update);
-        return rules.apply(logTimeMillis, request, store::get, store::put, store::delete);
+        return rules.apply(logTimeMillis, request, records);
     }
 
     /**
@@ -61,7 +61,7 @@ final class GroupLockRules {
             if (leadMillis > SKEW_MILLIS) {
                 long floor = Math.min(
                         LockRules.FLOOR_MAX, (update.wallMillis() + leadMillis) * LockRules.VERSIONS_PER_MILLI);
-                records.saveVersion(Math.max(records.version(), floor), store::put);
+                records.saveVersion(Math.max(records.version(), floor));
             }
         }
         store.put(

@@ -11,7 +11,10 @@ import dev.multipaxos.wire.locks.LockUpdate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +29,7 @@ public final class GroupLocks {
 
     private final boolean isDurable;
     private final Map<Long, Waiter> waiters = new TreeMap<>();
+    private final Map<String, Set<Long>> holderWaiters = new TreeMap<>(); // The ids of the waiters, by lock.
     private LongSupplier clock = () -> 0;
     // Both are null until locks are used, because a host may have thousands of groups.
     private volatile @Nullable MemoryRecords records;
@@ -55,11 +59,24 @@ public final class GroupLocks {
     /** Registers a listener for the next change of a lock's holder. A change through a snapshot is not reported. */
     public synchronized void awaitHolder(long id, String name, Consumer<LockReply> listener) {
         waiters.put(id, new Waiter(name, listener));
+        holderWaiters.computeIfAbsent(name, none -> new TreeSet<>()).add(id);
     }
 
     /** Unregisters a listener. */
     public synchronized void forget(long id) {
-        waiters.remove(id);
+        remove(id);
+    }
+
+    private @Nullable Waiter remove(long id) {
+        Waiter waiter = waiters.remove(id);
+        if (waiter != null && waiter.name() != null) {
+            Set<Long> ids = Objects.requireNonNull(holderWaiters.get(waiter.name()));
+            ids.remove(id);
+            if (ids.isEmpty()) {
+                holderWaiters.remove(waiter.name());
+            }
+        }
+        return waiter;
     }
 
     /**
@@ -82,7 +99,7 @@ public final class GroupLocks {
             } else if (kind == Kind.JOIN || kind == Kind.RAISE) {
                 return null; // The proposer repeats the command.
             }
-            Waiter proposer = waiters.remove(id);
+            Waiter proposer = remove(id);
             if (proposer != null) {
                 listeners.add(proposer.listener());
             }
@@ -98,14 +115,16 @@ public final class GroupLocks {
         long token = query(LockRequest.of(Kind.HOLDER, name)).token();
         LockReply reply = GroupLockRules.apply(rules(), records(), logTimeMillis, update);
         if (query(LockRequest.of(Kind.HOLDER, name)).token() != token) {
-            waiters.values().removeIf(waiter -> name.equals(waiter.name()) && listeners.add(waiter.listener()));
+            for (long id : List.copyOf(holderWaiters.getOrDefault(name, Set.of()))) {
+                listeners.add(Objects.requireNonNull(remove(id)).listener());
+            }
         }
         return reply;
     }
 
     /** Executes a query on the state of this member. */
     public synchronized LockReply query(LockRequest request) {
-        return rules().query(request, records()::get);
+        return rules().query(request, new LockRecords(records()));
     }
 
     /** {@return for how long the restored cluster with this id is known to have been running} */

@@ -1,21 +1,53 @@
 package dev.multipaxos.runtime.locks;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.locks.Encoding;
 import dev.multipaxos.wire.locks.LockReply;
-import java.util.ArrayList;
-import java.util.List;
+import java.nio.ByteBuffer;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The stored record of one lock: a queue of claims, one per caller. The first claim holds the lock. An instance lives
- * for one command or query.
+ * The record of one lock: a queue of claims, one per caller. The first claim holds the lock. The stored form is the
+ * format, the index, the token and the claims. Not thread-safe.
  */
-final class LockQueue {
-    /** A caller's place in the queue. Each renewal gives the claim a higher version. */
-    record Claim(UUID id, String owner, long timeoutMillis, long version) {}
+abstract sealed class LockQueue permits EncodedQueue, IndexedQueue {
+    static final int HEADER_BYTES = 1 + 2 * Long.BYTES;
+
+    /** A caller's place in the queue. Each renewal gives the claim a higher version. The owner is in UTF-8. */
+    record Claim(UUID id, Bytes owner, long timeoutMillis, long version) {
+        private static final int ID_BYTES = 2 * Long.BYTES;
+        private static final int FIXED_BYTES = ID_BYTES + 1 + 2 * Long.BYTES;
+
+        static Claim read(ByteBuffer in) {
+            UUID id = Encoding.getId(in);
+            byte[] owner = new byte[Byte.toUnsignedInt(in.get())];
+            in.get(owner);
+            return new Claim(id, Bytes.wrap(owner), in.getLong(), in.getLong());
+        }
+
+        /** {@return the size of the stored claim at an offset} */
+        static int bytesAt(byte[] stored, int offset) {
+            return FIXED_BYTES + Byte.toUnsignedInt(stored[offset + ID_BYTES]);
+        }
+
+        int bytes() {
+            return FIXED_BYTES + owner.length();
+        }
+
+        void write(ByteBuffer out) {
+            out.putLong(id.getMostSignificantBits())
+                    .putLong(id.getLeastSignificantBits())
+                    .put((byte) owner.length())
+                    .put(owner.array(), owner.offset(), owner.length())
+                    .putLong(timeoutMillis)
+                    .putLong(version);
+        }
+    }
 
     final String name;
-    final List<Claim> claims = new ArrayList<>();
     long index = -1; // The position in the list of all locks, or -1 if the record is not stored.
     long token;
 
@@ -23,37 +55,31 @@ final class LockQueue {
         this.name = name;
     }
 
-    /** {@return the position of a claim, or -1} */
-    int find(UUID id) {
-        return claims.stream().map(Claim::id).toList().indexOf(id);
-    }
+    /** {@return the claim that holds the lock; null if the queue is empty} */
+    abstract @Nullable Claim first();
 
-    LockReply reply(long number) {
-        return claims.isEmpty()
+    abstract @Nullable Claim find(UUID id);
+
+    abstract int size();
+
+    /** Replaces the claim that has the same id, or appends the claim if there is none. */
+    abstract void put(Claim claim);
+
+    /** Removes a claim that is in the queue. */
+    abstract void remove(Claim claim);
+
+    /** {@return the stored form} The queue never changes the array afterwards. */
+    abstract byte[] encode();
+
+    final LockReply reply(long number) {
+        Claim first = first();
+        return first == null
                 ? LockReply.of(number)
-                : new LockReply(name, claims.get(0).id(), claims.get(0).owner(), token, number);
+                : new LockReply(name, first.id(), new String(first.owner().toArray(), UTF_8), token, number);
     }
 
-    byte[] encode() {
-        Encoding out = new Encoding().putLong(index).putLong(token);
-        for (Claim claim : claims) {
-            out.putId(claim.id())
-                    .putText(claim.owner())
-                    .putLong(claim.timeoutMillis())
-                    .putLong(claim.version());
-        }
-        return out.toArray();
-    }
-
-    static LockQueue decode(String name, byte[] bytes) {
-        return Encoding.decode(bytes, in -> {
-            LockQueue queue = new LockQueue(name);
-            queue.index = in.getLong();
-            queue.token = in.getLong();
-            while (in.hasRemaining()) {
-                queue.claims.add(new Claim(Encoding.getId(in), Encoding.getText(in), in.getLong(), in.getLong()));
-            }
-            return queue;
-        });
+    /** Writes the header, and returns a buffer that is positioned after it. */
+    final ByteBuffer writeHeader(byte[] stored) {
+        return ByteBuffer.wrap(stored).put(Encoding.FORMAT).putLong(index).putLong(token);
     }
 }

@@ -1,5 +1,7 @@
 package dev.multipaxos.runtime.locks;
 
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.locks.LockQueue.Claim;
 import dev.multipaxos.wire.locks.LockReply;
 import dev.multipaxos.wire.locks.LockRequest;
 import dev.multipaxos.wire.locks.LockRequest.Kind;
@@ -47,12 +49,15 @@ public final class LockRules {
             Lookup get,
             BiConsumer<byte[], byte[]> put,
             Consumer<byte[]> delete) {
+        return apply(logTimeMillis, request, new LockRecords(get, put, delete));
+    }
+
+    LockReply apply(long logTimeMillis, LockRequest request, LockRecords records) {
         if (!isValidCommand(request)) {
             return LockReply.of(LockReply.INVALID);
         }
-        LockRecords records = new LockRecords(get);
         if (request.kind() == Kind.RAISE) {
-            records.saveVersion(Math.max(records.version(), request.number()), put);
+            records.saveVersion(Math.max(records.version(), request.number()));
             return LockReply.of(0);
         }
         // Each claim (a caller's place in a lock's queue) has a version, and versions also serve as fencing tokens.
@@ -63,8 +68,8 @@ public final class LockRules {
         if (!change(queue, request, version)) {
             return queue.reply(request.kind() == Kind.JOIN ? LockReply.QUEUE_FULL : 0);
         }
-        records.save(queue, put, delete);
-        records.saveVersion(version, put);
+        records.save(queue);
+        records.saveVersion(version);
         ages.assigned(version);
         return queue.reply(0);
     }
@@ -80,25 +85,22 @@ public final class LockRules {
 
     /** {@return whether the request changed the queue} */
     private static boolean change(LockQueue queue, LockRequest request, long version) {
-        int position = queue.find(request.claim());
-        if (position < 0) {
-            if (request.kind() != Kind.JOIN || queue.claims.size() >= CLAIMS_MAX) {
+        Claim first = queue.first();
+        Claim claim = queue.find(request.claim());
+        if (claim == null) {
+            if (request.kind() != Kind.JOIN || queue.size() >= CLAIMS_MAX) {
                 return false;
             }
-            position = queue.claims.size();
-            queue.claims.add(new LockQueue.Claim(request.claim(), request.owner(), request.number(), version));
+            queue.put(new Claim(request.claim(), Bytes.utf8(request.owner()), request.number(), version));
+        } else if (request.kind() == Kind.JOIN || request.kind() == Kind.RENEW) {
+            queue.put(new Claim(claim.id(), claim.owner(), claim.timeoutMillis(), version));
+            return true;
+        } else if (request.kind() == Kind.EXPIRE && request.number() != claim.version()) {
+            return false;
         } else {
-            LockQueue.Claim claim = queue.claims.get(position);
-            if (request.kind() == Kind.JOIN || request.kind() == Kind.RENEW) {
-                queue.claims.set(
-                        position, new LockQueue.Claim(claim.id(), claim.owner(), claim.timeoutMillis(), version));
-                return true;
-            } else if (request.kind() == Kind.EXPIRE && request.number() != claim.version()) {
-                return false;
-            }
-            queue.claims.remove(position);
+            queue.remove(claim);
         }
-        if (position == 0) {
+        if (first == null || first.id().equals(request.claim())) {
             queue.token = version;
         }
         return true;
@@ -106,7 +108,10 @@ public final class LockRules {
 
     /** Executes a query. The result may depend on this replica's clock. */
     public LockReply query(LockRequest request, Lookup get) {
-        LockRecords records = new LockRecords(get);
+        return query(request, new LockRecords(get, (key, value) -> {}, key -> {}));
+    }
+
+    LockReply query(LockRequest request, LockRecords records) {
         return switch (request.kind()) {
             case HOLDER -> records.queue(request.name()).reply(0);
             case INSPECT -> inspect(records.queue(request.name()), records.version());
@@ -117,10 +122,10 @@ public final class LockRules {
     }
 
     private LockReply inspect(LockQueue queue, long latestVersion) {
-        if (queue.claims.isEmpty()) {
+        Claim first = queue.first();
+        if (first == null) {
             return queue.reply(0);
         }
-        LockQueue.Claim first = queue.claims.get(0);
         long ageMillis = TimeUnit.NANOSECONDS.toMillis(ages.ageNanos(first.version(), latestVersion));
         return queue.reply(ageMillis >= first.timeoutMillis() ? first.version() : 0);
     }

@@ -20,11 +20,36 @@ import org.jspecify.annotations.Nullable;
  * and the value. In a state machine's own store, each record is an entry whose key is {@code l} and the first 16 bytes
  * of the SHA-256 of the record's key. Guarded by the {@link GroupLocks} that owns it.
  */
-final class MemoryRecords {
+final class MemoryRecords implements LockRecords.Store {
     private static final byte ENTRY_KIND = 'l';
     private static final int ENTRY_KEY_BYTES = 17;
 
-    private final NavigableMap<byte[], byte[]> records = new TreeMap<>(Arrays::compareUnsigned);
+    /** A queue with more claims than this is indexed. Shorter ones stay encoded, which takes less memory. */
+    private static final int ENCODED_CLAIMS_MAX = 8;
+
+    private sealed interface Value {
+        /** {@return the size of the stored form when the value was put} */
+        int bytes();
+
+        byte[] stored();
+    }
+
+    @SuppressWarnings("ArrayRecordComponent") // Values are never compared.
+    private record Encoded(byte[] stored) implements Value {
+        @Override
+        public int bytes() {
+            return stored.length;
+        }
+    }
+
+    private record Indexed(IndexedQueue queue, int bytes) implements Value {
+        @Override
+        public byte[] stored() {
+            return queue.encode();
+        }
+    }
+
+    private final NavigableMap<byte[], Value> records = new TreeMap<>(Arrays::compareUnsigned);
     private final @Nullable NavigableSet<byte[]> changed; // null if the state machine has no store
     private long bytes;
 
@@ -32,19 +57,42 @@ final class MemoryRecords {
         changed = isDurable ? new TreeSet<>(Arrays::compareUnsigned) : null;
     }
 
-    byte @Nullable [] get(byte[] key) {
-        return records.get(key);
+    @Override
+    public byte @Nullable [] get(byte[] key) {
+        Value value = records.get(key);
+        return value == null ? null : value.stored();
     }
 
-    void put(byte[] key, byte[] value) {
+    @Override
+    public LockQueue getQueue(byte[] key, String name) {
+        return records.get(key) instanceof Indexed indexed ? indexed.queue() : new EncodedQueue(name, get(key));
+    }
+
+    @Override
+    public void put(byte[] key, byte[] value) {
+        putValue(key, new Encoded(value));
+    }
+
+    @Override
+    public void putQueue(byte[] key, LockQueue queue) {
+        if (queue.size() <= ENCODED_CLAIMS_MAX) {
+            put(key, queue.encode());
+        } else {
+            IndexedQueue indexed = queue instanceof IndexedQueue already ? already : new IndexedQueue(queue);
+            putValue(key, new Indexed(indexed, indexed.bytes()));
+        }
+    }
+
+    private void putValue(byte[] key, Value value) {
         delete(key);
         records.put(key, value);
-        bytes += key.length + value.length;
+        bytes += key.length + value.bytes();
     }
 
-    void delete(byte[] key) {
-        byte[] old = records.remove(key);
-        bytes -= old == null ? 0 : key.length + old.length;
+    @Override
+    public void delete(byte[] key) {
+        Value old = records.remove(key);
+        bytes -= old == null ? 0 : key.length + old.bytes();
         if (changed != null) {
             changed.add(key);
         }
@@ -58,7 +106,7 @@ final class MemoryRecords {
     /** {@return all records in their saved form} */
     List<Bytes> capture() {
         List<Bytes> all = new ArrayList<>(records.size());
-        records.forEach((key, value) -> all.add(encode(key, value)));
+        records.forEach((key, value) -> all.add(encode(key, value.stored())));
         return all;
     }
 
@@ -85,7 +133,7 @@ final class MemoryRecords {
         }
         List<Entry> all = new ArrayList<>(others);
         for (byte[] key : changed) {
-            byte[] value = records.get(key);
+            byte[] value = get(key);
             all.add(new Entry(entryKey(key), value == null ? null : encode(key, value)));
         }
         changed.clear();

@@ -50,10 +50,7 @@ public final class Encoding {
     /** Reads a whole message, and throws {@link IllegalArgumentException} if the message is malformed. */
     public static <T> T decode(byte[] bytes, Function<ByteBuffer, T> fields) {
         try {
-            ByteBuffer in = ByteBuffer.wrap(bytes);
-            if (in.get() != FORMAT) {
-                throw new IllegalArgumentException("the lock message has the unknown format " + bytes[0]);
-            }
+            ByteBuffer in = fields(bytes);
             T message = fields.apply(in);
             if (in.hasRemaining()) {
                 throw new IllegalArgumentException("the lock message has trailing bytes");
@@ -62,6 +59,15 @@ public final class Encoding {
         } catch (BufferUnderflowException e) {
             throw new IllegalArgumentException("the lock message is truncated", e);
         }
+    }
+
+    /** Checks the format of a message, and returns a buffer that is positioned at the first field. */
+    public static ByteBuffer fields(byte[] bytes) {
+        ByteBuffer in = ByteBuffer.wrap(bytes);
+        if (in.get() != FORMAT) {
+            throw new IllegalArgumentException("the lock message has the unknown format " + bytes[0]);
+        }
+        return in;
     }
 
     public static UUID getId(ByteBuffer in) {
