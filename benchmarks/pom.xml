@@ -31,6 +31,11 @@
       <artifactId>paxos-transport-netty</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.multipaxos</groupId>
+      <artifactId>paxos-locks</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
       <groupId>org.openjdk.jmh</groupId>
       <artifactId>jmh-core</artifactId>
     </dependency>

@@ -5,14 +5,9 @@ import dev.multipaxos.GroupType;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.PaxosNode;
-import dev.multipaxos.Snapshot;
-import dev.multipaxos.StateMachine;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -44,7 +39,6 @@ public final class StartTimes {
             this.title = title;
         }
     }
-
 
     /** The times of one run: until the last {@code start()} has returned, and until the first write is acknowledged. */
     private record Times(long startedNanos, long writtenNanos) {}
