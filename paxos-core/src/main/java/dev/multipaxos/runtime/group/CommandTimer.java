@@ -18,6 +18,7 @@ final class CommandTimer {
     private final PendingProposals proposals;
     private final Batcher batcher;
     private final Leadership leadership;
+    private final Deadlines.Timer expiry;
     private final Deadlines.Timer timer;
 
     CommandTimer(LoopParts parts) {
@@ -25,8 +26,8 @@ final class CommandTimer {
         this.batcher = parts.batcher();
         this.leadership = parts.leadership();
         Deadlines deadlines = parts.clock().deadlines();
-        this.timer = deadlines.expiryTimer(this::expire);
-        deadlines.whileActive(nowNanos -> {
+        this.expiry = deadlines.expiryTimer(this::expire);
+        this.timer = deadlines.whileActive(nowNanos -> {
             parts.apply().flushLazyTasks();
             if (!parts.admissionControl().holdsForwards()) {
                 leadership.retry();
@@ -34,18 +35,22 @@ final class CommandTimer {
         });
     }
 
-    /** Asks for a turn when a command expires, the session needs a keep-alive, or a timer of the log is due. */
+    /** Asks for a turn when a command expires or must be sent again, or a keep-alive or a timer of the log is due. */
     void set(long nowNanos) {
-        long nanos = proposals.isIdle() ? Long.MAX_VALUE : proposals.nanosToDeadline(nowNanos);
-        if (leadership.exists()) {
-            nanos = Math.min(nanos, proposals.dueInNanos(nowNanos));
-        }
+        setExpiry(nowNanos);
+        long nanos = leadership.exists() ? proposals.dueInNanos(nowNanos) : Long.MAX_VALUE;
         if (leadership.isLeading()) {
             nanos = Math.min(nanos, TimeUnit.MILLISECONDS.toNanos(batcher.dueInMillis()));
         }
         if (nanos != Long.MAX_VALUE) {
-            // The pause keeps work that is due but blocked from running in every turn.
-            timer.at(nowNanos + Math.max(1_000_000, Math.min(nanos, WAIT_NANOS_MAX)));
+            // This turn has done what it could, so work that is due already must wait for a condition.
+            timer.at(nowNanos + (nanos <= 0 ? Deadlines.POLL_NANOS : Math.min(nanos, WAIT_NANOS_MAX)));
+        }
+    }
+
+    private void setExpiry(long nowNanos) {
+        if (!proposals.isIdle()) {
+            expiry.at(nowNanos + Math.min(proposals.nanosToDeadline(nowNanos), WAIT_NANOS_MAX));
         }
     }
 
@@ -53,8 +58,6 @@ final class CommandTimer {
         if (proposals.checkTimeouts(nowNanos)) {
             batcher.forgetEnded();
         }
-        if (!proposals.isIdle()) { // No turn follows while the loop is blocked on the disk.
-            timer.at(nowNanos + Math.min(proposals.nanosToDeadline(nowNanos), WAIT_NANOS_MAX));
-        }
+        setExpiry(nowNanos); // No turn follows while the loop is blocked on the disk.
     }
 }

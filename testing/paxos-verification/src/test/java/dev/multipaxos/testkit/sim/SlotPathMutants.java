@@ -94,8 +94,7 @@ final class SlotPathMutants {
                                 "group/CommandTimer",
                                 "STEADY_GROUP_MISSES_DEADLINE",
                                 "a command of a group on the fast path does not fail when its deadline passes",
-                                "proposals.isIdle() ? Long.MAX_VALUE : proposals.nanosToDeadline(nowNanos)",
-                                "Long.MAX_VALUE")
+                                "if (!proposals.isIdle())", "if (false)")
                         .foundBy(TEST + "a_command_of_a_steady_group_fails_at_its_deadline"),
                 Mutant.runtime(
                                 "host/RunningGroup",
