@@ -153,8 +153,8 @@ class HostPlacementTest {
         bootstrap(3);
         create("a", 1);
         CompletableFuture<Integer> move = calls().move("a", 1, 2);
-        while (needed.register("a").isSettled()) {
-            world.pass(Duration.ofMillis(1));
+        while (world.host(1).replica("a").register().isSettled()) {
+            world.pass(Duration.ofNanos(100_000)); // The target needs only a round trip to execute the change.
         }
         world.host(2).stall("apply", SteppedHosts.TIMEOUT);
 
