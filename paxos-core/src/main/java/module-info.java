@@ -20,6 +20,7 @@ module dev.multipaxos {
             dev.multipaxos.rocksdb,
             dev.multipaxos.testkit;
     exports dev.multipaxos.service to
+            dev.multipaxos.locks,
             dev.multipaxos.ranges,
             dev.multipaxos.sql,
             dev.multipaxos.testkit,

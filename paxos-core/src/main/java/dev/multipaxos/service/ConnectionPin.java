@@ -1,7 +1,6 @@
 package dev.multipaxos.service;
 
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,8 +10,6 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class ConnectionPin {
-    private static final ThreadLocal<@Nullable ConnectionPin> CURRENT = new ThreadLocal<>();
-
     /** Counts the pins of one connection, and identifies that connection. */
     public static final class Anchor {
         private final AtomicInteger pins = new AtomicInteger();
@@ -26,21 +23,6 @@ public final class ConnectionPin {
     private @Nullable Anchor anchor;
     private boolean isRouting;
     private boolean isReleased;
-
-    /** Makes this the pin of the query that a task starts on the current thread. */
-    public <T> T appliedTo(Supplier<T> call) {
-        CURRENT.set(this);
-        try {
-            return call.get();
-        } finally {
-            CURRENT.set(null);
-        }
-    }
-
-    /** {@return the pin of the query that the current thread is starting; null if it has none} */
-    public static @Nullable ConnectionPin applied() {
-        return CURRENT.get();
-    }
 
     /** Sets whether queries use the pinned connection for as long as it works, instead of following the leader. */
     public synchronized void setRouting(boolean on) {

@@ -5,8 +5,10 @@ import java.util.function.Supplier;
 /**
  * Marks the library's own small and urgent calls, such as the renewals of locks, so that the application's calls cannot
  * crowd them out ({@code docs/decisions/0090}). A marked call has an allowance of its own. A marked command goes
- * through a second session, so it passes the handle's other commands and is not ordered with them. The mark belongs to
- * the calling thread, and therefore also passes through an application's wrapper of a handle.
+ * through a second session, so it passes the handle's other commands and is not ordered with them.
+ *
+ * <p>This class marks the calling thread, for the calls of {@code Locks.builder}, which pass through an
+ * application's wrapper of a handle. Other calls carry the mark in their {@code CallOptions}.
  */
 public final class PriorityCalls {
     /** The window of the second session. It is smaller than a member's reserve, so that every frame fits. */

@@ -3,12 +3,14 @@ package dev.multipaxos.locks;
 import dev.multipaxos.GroupHandle;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Watch;
-import dev.multipaxos.session.PriorityCalls;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.service.CallOptions;
 import dev.multipaxos.wire.locks.LockCall;
 import dev.multipaxos.wire.locks.LockReply;
 import dev.multipaxos.wire.locks.LockRequest;
 import dev.multipaxos.wire.locks.LockRequest.Kind;
 import dev.multipaxos.wire.locks.LockResponse;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -29,8 +31,7 @@ final class GroupChannel extends LockChannel {
 
     @Override
     CompletableFuture<LockReply> transmit(LockRequest request) {
-        LockCall call = LockCall.of(request);
-        return call.isCommand() ? PriorityCalls.submit(() -> call(call)) : call(call);
+        return call(LockCall.of(request));
     }
 
     @Override
@@ -65,16 +66,22 @@ final class GroupChannel extends LockChannel {
     }
 
     private CompletableFuture<LockReply> call(LockCall call) {
-        return group.changeFeed()
-                .carrier()
-                .send(call.encode(), group.defaultDeadline().plusMillis(call.waitMillis()))
-                .thenApply(encoded -> {
-                    LockResponse response = LockResponse.decode(encoded);
-                    LockReply reply = response.reply();
-                    if (reply == null) {
-                        throw new PaxosException.Unavailable(response.problem());
-                    }
-                    return reply;
-                });
+        return carry(call).thenApply(encoded -> {
+            LockResponse response = LockResponse.decode(encoded);
+            LockReply reply = response.reply();
+            if (reply == null) {
+                throw new PaxosException.Unavailable(response.problem());
+            }
+            return reply;
+        });
+    }
+
+    /** A member gives priority to the commands of locks by itself, but a client must be told. */
+    private CompletableFuture<Bytes> carry(LockCall call) {
+        Duration deadline = group.defaultDeadline().plusMillis(call.waitMillis());
+        CallOptions.Client<?, ?> client = call.isCommand() ? CallOptions.Client.of(group) : null;
+        return client == null
+                ? group.changeFeed().carrier().send(call.encode(), deadline)
+                : client.send(call.encode(), deadline, CallOptions.PRIORITY);
     }
 }

@@ -134,7 +134,7 @@ class QueuedCallsTest {
             return stalled;
         });
         CompletableFuture<Void> disconnected = new CompletableFuture<>();
-        RemoteChannel.Link link = new RemoteChannel.Link(request -> send(request, disconnected));
+        RemoteChannel.Link link = new RemoteChannel.Link((request, options) -> send(request, disconnected));
         try (Session session =
                 impatient(isRemote ? caller -> new RemoteChannel(link, caller) : member.endpoint()::open)) {
             Await.until(

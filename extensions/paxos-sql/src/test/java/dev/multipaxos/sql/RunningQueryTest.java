@@ -25,9 +25,9 @@ class RunningQueryTest {
                 CallResponse.newBuilder().setStatus(CallResponse.Status.DONE));
         ConnectionPin.Anchor connection = new ConnectionPin.Anchor();
         List<Boolean> stays = new ArrayList<>();
-        RemoteChannel.Link link = new RemoteChannel.Link(request -> {
+        RemoteChannel.Link link = new RemoteChannel.Link((request, options) -> {
             CallResponse.Builder response = responses.get(stays.size()).setServer(7);
-            ConnectionPin pin = requireNonNull(ConnectionPin.applied());
+            ConnectionPin pin = requireNonNull(options.pin());
             stays.add(pin.route() != null);
             pin.attach(connection);
             return CompletableFuture.completedFuture(

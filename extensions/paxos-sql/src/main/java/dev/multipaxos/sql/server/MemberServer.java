@@ -80,7 +80,7 @@ public final class MemberServer implements Endpoint, AutoCloseable {
         this.database = database;
         this.sequencer = sequencer;
         this.timeouts = timeouts;
-        toLeader = new RemoteChannel.Link(request -> cluster.link().callLeader(request, retryTimeout()));
+        toLeader = new RemoteChannel.Link((request, options) -> cluster.link().callLeader(request, retryTimeout()));
         pool = new ThreadPoolExecutor(
                 READ_THREADS, READ_THREADS, 30, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
                     Thread thread = new Thread(task, "paxos-sql-read");

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.service.CallOptions;
 import dev.multipaxos.service.ConnectionPin;
 import dev.multipaxos.sql.proto.SqlProto.Call;
 import dev.multipaxos.sql.proto.SqlProto.CallResponse;
@@ -22,7 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,7 +41,7 @@ public final class RemoteChannel implements Endpoint.Channel {
 
     /** The connection to the leader, which all callers of a process share. */
     public static final class Link {
-        private final Function<Request, CompletableFuture<Reply>> send;
+        private final BiFunction<Request, CallOptions, CompletableFuture<Reply>> send;
         private volatile long server; // the id of the member that has responded last; 0 before the first response
         private final PartSize parts = new PartSize(PART_BYTES);
 
@@ -50,13 +51,13 @@ public final class RemoteChannel implements Endpoint.Channel {
          * @param send delivers a request at least once. It fails with {@link IllegalArgumentException} or {@link
          *     PaxosException.NotExecuted} if the request is too large
          */
-        public Link(Function<Request, CompletableFuture<Reply>> send) {
+        public Link(BiFunction<Request, CallOptions, CompletableFuture<Reply>> send) {
             this.send = send;
         }
 
         private CompletableFuture<Reply> send(Call.Builder call, Place place) {
             Request request = Request.newBuilder().setCall(call).build();
-            return place.pin.appliedTo(() -> send.apply(request));
+            return send.apply(request, new CallOptions(false, place.pin));
         }
     }
 

@@ -50,7 +50,7 @@ public final class CallRouter {
 
     /** Queues a call; {@link #flush} sends it. */
     public void add(PendingCall<?> call) {
-        boolean isPriority = call instanceof ClientCall<?> request && request.isPriority;
+        boolean isPriority = call instanceof ClientCall<?> request && request.options.isPriority();
         if (isPriority && priority == null && connector.nanoTime() - sharesUntilNanos >= 0) {
             priority = ordinary.startSibling();
         }

@@ -6,9 +6,9 @@ import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.service.CallOptions;
 import dev.multipaxos.service.ConnectionPin;
 import dev.multipaxos.session.Delivery;
-import dev.multipaxos.session.PriorityCalls;
 import dev.multipaxos.session.RemoteCall;
 import dev.multipaxos.session.ResponseWindow;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
@@ -72,12 +72,8 @@ public final class ClientCall<R> extends PendingCall<R> implements RemoteCall {
 
     final Bytes payload;
 
-    /** Whether this is one of the {@link PriorityCalls}. It is set before the call is submitted. */
-    boolean isPriority;
-
-    /** The pin that the caller has applied to a query, if any. It is set before the call is submitted. */
-    @Nullable
-    ConnectionPin pin;
+    /** The options are set before the call is submitted. */
+    CallOptions options = CallOptions.NONE;
 
     /** The connection that has carried a query's last attempt. */
     @Nullable
@@ -218,7 +214,7 @@ public final class ClientCall<R> extends PendingCall<R> implements RemoteCall {
      */
     void markRunning(long nowNanos, ConnectionPin.@Nullable Anchor anchor) {
         delivery.restartTimeout(nowNanos);
-        if (runningPin == null && pin == null && !isFeed()) {
+        if (runningPin == null && options.pin() == null && !isFeed()) {
             runningPin = new ConnectionPin();
             runningPin.attach(anchor);
         }

@@ -175,7 +175,7 @@ public final class GroupClient {
             queries.add(call);
             return;
         }
-        if (call.isPriority) {
+        if (call.options.isPriority()) {
             prioritySession().add(call, connector.nanoTime());
             return;
         }
@@ -438,7 +438,7 @@ public final class GroupClient {
     // ---- the session
 
     private ClientPort<ClientCall<?>> sessionOf(ClientCall<?> call) {
-        return call.isPriority ? sessions.get(0) : commands;
+        return call.options.isPriority() ? sessions.get(0) : commands;
     }
 
     private boolean isIdle(ClientPort<ClientCall<?>> session) {
@@ -475,7 +475,7 @@ public final class GroupClient {
                 call.fail(new PaxosException.OutcomeUnknown("group \"" + call.group
                         + "\" was removed; it may have executed the command before its removal"));
             } else {
-                (call.isPriority ? prioritySession() : commands).add(call, connector.nanoTime());
+                (call.options.isPriority() ? prioritySession() : commands).add(call, connector.nanoTime());
             }
             return true;
         };

@@ -32,7 +32,8 @@ public final class ParkedConnections {
 
     /** Takes a query if its pin routes it to a parked connection, and returns whether it does. */
     public boolean offer(ClientCall<?> query) {
-        ConnectionPin.Anchor route = query.pin == null ? null : query.pin.route();
+        ConnectionPin pin = query.options.pin();
+        ConnectionPin.Anchor route = pin == null ? null : pin.route();
         for (ParkedConnection connection : parked) {
             if (connection.anchor() == route && connection.isConnected()) {
                 connection.add(query);

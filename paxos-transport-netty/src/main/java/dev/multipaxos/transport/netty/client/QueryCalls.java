@@ -1,6 +1,7 @@
 package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.service.ConnectionPin;
 import dev.multipaxos.session.ResponseWindow;
 import dev.multipaxos.session.SubmitFrames;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
@@ -77,7 +78,7 @@ public final class QueryCalls {
     }
 
     void add(ClientCall<?> query) {
-        if (query.isPriority) {
+        if (query.options.isPriority()) {
             waiting.addFirst(query);
         } else {
             waiting.add(query);
@@ -170,8 +171,9 @@ public final class QueryCalls {
         switch (result.status()) {
             case OK -> {
                 link.progress();
-                if (query.pin != null) {
-                    query.pin.attach(link.anchor());
+                ConnectionPin pin = query.options.pin();
+                if (pin != null) {
+                    pin.attach(link.anchor());
                 }
             }
             case QUERY_FAILED, OVERLOADED -> {}

@@ -7,7 +7,7 @@ import dev.multipaxos.Freshness;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Watch;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.service.ConnectionPin;
+import dev.multipaxos.service.CallOptions;
 import dev.multipaxos.session.PriorityCalls;
 import dev.multipaxos.transport.netty.client.connect.ClientSettings;
 import dev.multipaxos.work.ScopedCarrier;
@@ -23,10 +23,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param group the group's name; empty for a standalone cluster
  */
-public record RemoteCalls<C, R>(ClientThread thread, String group, Codec<C> commands, Codec<R> results) {
+public record RemoteCalls<C, R>(ClientThread thread, String group, Codec<C> commands, Codec<R> results)
+        implements CallOptions.Client<C, R> {
 
     public CompletableFuture<R> propose(C command, @Nullable Bookmark seen, Duration deadline) {
-        return call(ClientCall.Request.command(seen), command, deadline);
+        return call(ClientCall.Request.command(seen), command, deadline, ofThread());
+    }
+
+    private static CallOptions ofThread() {
+        return PriorityCalls.isActive() ? CallOptions.PRIORITY : CallOptions.NONE;
     }
 
     /**
@@ -34,14 +39,19 @@ public record RemoteCalls<C, R>(ClientThread thread, String group, Codec<C> comm
      * the nearest replica.
      */
     public CompletableFuture<R> read(Freshness freshness, boolean nearest, C query, Duration deadline) {
-        return call(ClientCall.Request.read(freshness, nearest, 0), query, deadline);
+        return call(ClientCall.Request.read(freshness, nearest, 0), query, deadline, ofThread());
+    }
+
+    @Override
+    public CompletableFuture<R> read(Freshness freshness, C query, Duration deadline, CallOptions options) {
+        return call(ClientCall.Request.read(freshness, false, 0), query, deadline, options);
     }
 
     public Watch watch(C query, Consumer<? super R> listener) {
         Objects.requireNonNull(listener, "listener");
         Bytes payload = encode(query);
         ClientWatch<R> watch = new ClientWatch<>(
-                request -> admit(request, payload, ClientSettings.DEADLINE_MAX),
+                request -> admit(request, payload, ClientSettings.DEADLINE_MAX, CallOptions.NONE),
                 thread::submit,
                 listener,
                 thread.callbacks());
@@ -51,38 +61,34 @@ public record RemoteCalls<C, R>(ClientThread thread, String group, Codec<C> comm
     }
 
     public ChangeFeed<C> changeFeed(Duration deadline) {
-        RemoteCalls<Bytes, Bytes> raw = new RemoteCalls<>(thread, group, Codec.bytes(), Codec.bytes());
-        return ChangeFeed.by(
-                new ScopedCarrier(
-                        (request, timeout) -> raw.call(ClientCall.Request.FEED, request, timeout),
-                        () -> WorkScope.remote(thread::checkUsable)),
-                commands,
-                deadline);
+        return ChangeFeed.by(new ScopedCarrier(this, () -> WorkScope.remote(thread::checkUsable)), commands, deadline);
     }
 
-    private CompletableFuture<R> call(ClientCall.Request request, C command, Duration deadline) {
+    @Override
+    public CompletableFuture<Bytes> send(Bytes request, Duration deadline, CallOptions options) {
+        return new RemoteCalls<>(thread, group, Codec.bytes(), Codec.bytes())
+                .call(ClientCall.Request.FEED, request, deadline, options);
+    }
+
+    private CompletableFuture<R> call(ClientCall.Request request, C command, Duration deadline, CallOptions options) {
         if (deadline.isNegative() || deadline.isZero()) {
             throw new IllegalArgumentException("the deadline " + deadline + " must be positive");
         }
         ClientCall<R> call;
         try {
-            call = admit(request, encode(command), deadline);
+            call = admit(request, encode(command), deadline, options);
         } catch (PaxosException refusal) {
             return CompletableFuture.failedFuture(refusal);
-        }
-        if (!call.isCommand()) {
-            call.pin = ConnectionPin.applied();
         }
         thread.submit(call);
         return call;
     }
 
-    private ClientCall<R> admit(ClientCall.Request request, Bytes payload, Duration deadline) {
-        boolean isPriority = PriorityCalls.isActive();
-        ClientRequestBudget budget = thread.reserve(payload.length(), isPriority);
+    private ClientCall<R> admit(ClientCall.Request request, Bytes payload, Duration deadline, CallOptions options) {
+        ClientRequestBudget budget = thread.reserve(payload.length(), options.isPriority());
         ClientCall<R> call = new ClientCall<>(
                 group, request, payload, thread.deadlineNanos(deadline), results, budget, thread.callbacks());
-        call.isPriority = isPriority;
+        call.options = options;
         return call;
     }
 

@@ -4,6 +4,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Limits;
+import dev.multipaxos.service.CallOptions;
 import dev.multipaxos.transport.netty.SteppedClient;
 import dev.multipaxos.transport.netty.SteppedClient.Kind;
 import dev.multipaxos.wire.client.ClientMessage.Status;
@@ -73,7 +74,7 @@ class BusySessionTest {
             client.cluster.dropProposals();
             client.cluster.chooses = true;
 
-            ClientCall<Object> renewal = client.propose("renewal", call -> call.isPriority = true);
+            ClientCall<Object> renewal = client.propose("renewal", call -> call.options = CallOptions.PRIORITY);
             client.settle();
 
             assertThat(renewal).isCompletedWithValue("renewal");

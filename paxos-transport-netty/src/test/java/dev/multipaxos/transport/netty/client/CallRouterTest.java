@@ -4,6 +4,7 @@ import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.service.CallOptions;
 import dev.multipaxos.transport.netty.SteppedClient;
 import dev.multipaxos.transport.netty.SteppedClient.Kind;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -12,7 +13,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class CallRouterTest {
 
     private static ClientCall<Object> renew(SteppedClient client, String command) {
-        ClientCall<Object> renewal = client.propose(command, call -> call.isPriority = true);
+        ClientCall<Object> renewal = client.propose(command, call -> call.options = CallOptions.PRIORITY);
         client.loop.runFor(ofSeconds(1).dividedBy(2));
         return renewal;
     }
