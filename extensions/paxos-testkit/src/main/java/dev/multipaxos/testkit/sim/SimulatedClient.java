@@ -271,7 +271,10 @@ class SimulatedClient implements CommandLink {
     // ---- the connection
 
     private boolean isBroken() {
-        return connection == 0 || serverIncarnation != server.incarnationNumber();
+        return connection == 0
+                || !server.isUp()
+                || serverIncarnation != server.incarnationNumber()
+                || !server.transport().hasClient(connection);
     }
 
     /** Connects to any server, unless there is a connection. Returns whether there is one now. */
@@ -304,6 +307,7 @@ class SimulatedClient implements CommandLink {
         if (connection != 0) {
             simulation.network().disconnectClient(server, serverIncarnation, connection);
             connection = 0;
+            responses.onConnectionLost();
             port.onDisconnected();
             onDisconnected();
         }

@@ -38,7 +38,7 @@ class ElectionEfficiencyTest {
 
     @Test
     void a_candidate_waits_for_a_promise_that_outlasts_the_election_timeout() {
-        EfficiencyTrial.run((trial, cluster) -> {
+        EfficiencyTrial.runFromMembers((trial, cluster) -> {
             cluster.roundTrip(trial.draw("rttMillis", 30, 300) * MILLI);
             cluster.start();
             int leader = cluster.leader();

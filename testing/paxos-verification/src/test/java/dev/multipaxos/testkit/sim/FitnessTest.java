@@ -186,7 +186,7 @@ class FitnessTest {
     @Test
     @Tag("slow")
     void a_leader_stays_although_forwarded_commands_make_its_links_look_long() {
-        EfficiencyTrial.run((trial, cluster) -> {
+        EfficiencyTrial.runFromMembers((trial, cluster) -> {
             cluster.roundTrip(40 * MILLI);
             cluster.limitLinks(250_000, 500 * MILLI);
             cluster.start();

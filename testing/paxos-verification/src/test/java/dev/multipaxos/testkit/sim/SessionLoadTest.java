@@ -136,7 +136,7 @@ class SessionLoadTest {
 
     @Test
     void priority_calls_pass_an_ordered_backlog_that_fills_the_budget() {
-        EfficiencyTrial.run((trial, cluster) -> {
+        EfficiencyTrial.runFromMembers((trial, cluster) -> {
             cluster.isOrdered = true;
             cluster.limits = cluster.limits.withPendingCalls(1_000);
             start(trial, cluster);

@@ -121,7 +121,8 @@ class SlowMemberEfficiencyTest {
     @Test
     @Tag("slow")
     void commands_resume_when_the_connection_for_short_frames_goes_silent() {
-        EfficiencyTrial.run((trial, cluster) -> checkSilence(trial, cluster, SimulatedLink.Lane.SHORT, SHORT_BYTES));
+        EfficiencyTrial.runFromMembers(
+                (trial, cluster) -> checkSilence(trial, cluster, SimulatedLink.Lane.SHORT, SHORT_BYTES));
     }
 
     /** Silences a connection between the only two members that run. */
