@@ -186,24 +186,22 @@ class ApplierTest {
         ProposeCall<Bytes> call = new ProposeCall<>(requestBudget, Bytes.EMPTY, Codec.bytes(), Long.MAX_VALUE);
         proposals.onOpened(0, 77);
         proposals.add(call);
-        proposals.submit(noLeader(), 0);
+        proposals.submit(silentLeader(), 0);
         apply.install(storePeerSnapshot(10, "elsewhere"));
         work();
 
         assertThat(call.mayBeInSkippedSlots()).isTrue();
     }
 
-    private static PendingProposals.Target noLeader() {
+    private static PendingProposals.Target silentLeader() {
         return new PendingProposals.Target() {
             @Override
             public boolean exists() {
-                return false;
+                return true;
             }
 
             @Override
-            public void send(Command command, @Nullable ProposeCall<?> call) {
-                throw new AssertionError(command);
-            }
+            public void send(Command command, @Nullable ProposeCall<?> call) {}
         };
     }
 

@@ -172,6 +172,30 @@ class ProposalEndsTest {
     }
 
     @Test
+    void a_loop_that_sleeps_until_the_due_time_misses_no_pause_retry_or_deadline() {
+        proposals.letSessionLapse();
+        ProposeCall<String> call = sendFirstCall(2 * RETRY_NANOS);
+        proposals.forwardRefused(FORWARD, BEGUN + 50);
+        turn(0);
+
+        List<Long> sentAt = new ArrayList<>();
+        while (!call.isDone()) {
+            long dueNanos = proposals.dueInNanos(BEGUN + nanos);
+            assertThat(dueNanos).isPositive();
+            long at = nanos + dueNanos;
+            proposals.checkTimeouts(BEGUN + at);
+            proposals.retry(BEGUN + at);
+            if (!turn(at).isEmpty()) {
+                sentAt.add(at);
+            }
+        }
+
+        assertThat(sentAt).containsExactly(50L, 50 + RETRY_NANOS + RETRY_NANOS / 4);
+        assertThat(nanos).isEqualTo(2 * RETRY_NANOS);
+        assertThat(proposals.dueInNanos(BEGUN + nanos)).isEqualTo(Long.MAX_VALUE);
+    }
+
+    @Test
     void a_full_disk_fails_a_call_that_was_sent_but_refused_by_the_leader() {
         ProposeCall<String> numbered = sendFirstCall(100);
         proposals.forwardRefused(FORWARD, BEGUN + 50);
