@@ -121,12 +121,17 @@ public final class IdleCosts {
 
     private static long segments() throws IOException {
         Path counters = Path.of("/proc/net/snmp");
-        return Long.parseLong(line(counters, "Tcp:", 1)[Arrays.asList(line(counters, "Tcp:", 0)).indexOf("OutSegs")]);
+        return Long.parseLong(line(counters, "Tcp:", 1)[
+                Arrays.asList(line(counters, "Tcp:", 0)).indexOf("OutSegs")]);
     }
 
     /** Returns the words of one of the lines with a prefix. */
     private static String[] line(Path file, String prefix, int index) throws IOException {
-        return Files.readAllLines(file).stream().filter(line -> line.startsWith(prefix)).toList().get(index).split("\\s+", -1);
+        return Files.readAllLines(file).stream()
+                .filter(line -> line.startsWith(prefix))
+                .toList()
+                .get(index)
+                .split("\\s+", -1);
     }
 
     /** A member, or the client if its id is 0. It runs until its parent ends. */

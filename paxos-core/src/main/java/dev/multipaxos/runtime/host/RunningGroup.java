@@ -218,8 +218,7 @@ final class RunningGroup {
         }
         boolean hasOnlyApplyWork = node.hasOnlyApplyWork() && node.backlogBytes() < FEW_BYTES;
         afterTurn(hasOnlyApplyWork);
-        long slackNanos = hasOnlyApplyWork ? work.dueInNanos(loop.nowNanos()) : 0;
-        loop.tickScheduler().turned(place, replica.top() + replica.chosenUpTo() > before, slackNanos);
+        loop.tickScheduler().turned(place, replica.top() + replica.chosenUpTo() > before, hasOnlyApplyWork);
     }
 
     private int slotsInFlightMax() {
@@ -235,9 +234,7 @@ final class RunningGroup {
             leavePath();
             return false;
         }
-        long visitNanos = work.dueInNanos(loop.nowNanos());
-        boolean isSteady = visitNanos > 0
-                && node.isSteady()
+        boolean isSteady = node.isSteady()
                 && replica.logBytes() <= loop.retainedBytesEach() + STEADY_BYTES
                 // A leader whose proposal is stuck needs ticks to resend it, so it stays off the fast path.
                 && (path == null ? hasGrown || replica.slotsInFlight() == 0 : path.isCurrent());
@@ -250,8 +247,7 @@ final class RunningGroup {
         }
         afterTurn(true);
         // If a leader proposes nothing for an election timeout, it needs a visit to resend lost messages.
-        loop.tickScheduler()
-                .steady(place, replica.isLeader() ? Math.min(visitNanos, loop.electionNanos()) : visitNanos);
+        loop.tickScheduler().steady(place, replica.isLeader() ? loop.electionNanos() : Long.MAX_VALUE);
         return true;
     }
 
@@ -333,8 +329,7 @@ final class RunningGroup {
                 && quiescence.mayRest()) {
             quiescence.claim(true);
             node.shrink();
-            loop.tickScheduler()
-                    .rest(place, Math.min(node.dueInNanos(loop.nowNanos()), work.dueInNanos(loop.nowNanos())));
+            loop.tickScheduler().rest(place, node.dueInNanos(loop.nowNanos()));
         } else {
             quiescence.claim(rests);
             loop.tickScheduler().again(place);

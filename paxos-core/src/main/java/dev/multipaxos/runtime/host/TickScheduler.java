@@ -114,16 +114,16 @@ final class TickScheduler {
      * ticks for now.
      *
      * @param hasGrown whether the group has cast a vote or has learned that a value is chosen
-     * @param slackNanos how long the group can safely go without a visit; 0 unless it has only apply work
+     * @param hasOnlyApplyWork whether the group only has a few slots left to execute
      */
-    void turned(Place place, boolean hasGrown, long slackNanos) {
+    void turned(Place place, boolean hasGrown, boolean hasOnlyApplyWork) {
         if (place.hasOnlyApplyWork || !place.isAwake) {
             place.busySince = nowNanos;
         }
         boolean hadOnlyApplyWork = place.hasOnlyApplyWork;
-        place.hasOnlyApplyWork = slackNanos > 0;
+        place.hasOnlyApplyWork = hasOnlyApplyWork;
         if (place.hasOnlyApplyWork && (hasGrown || (place.isExcused && !hadOnlyApplyWork))) {
-            excuse(place, Math.min(slackNanos, lingerNanos));
+            excuse(place, lingerNanos);
         } else if (!place.hasOnlyApplyWork && (hasGrown || (place.isExcused && hadOnlyApplyWork))) {
             excuse(place, Math.min(intervalNanos, place.busySince + BUSY_VISITS * intervalNanos - nowNanos));
         }

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.host.workers;
 
 import dev.multipaxos.runtime.group.GroupAssembly;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.spi.StorageException;
 
@@ -19,6 +20,7 @@ public final class NodeWork {
     private final WorkerPool.Task check;
     private final WorkerPool.Task catchUp;
     private final WorkerPool.Task transfer;
+    private final Deadlines.Timer transferTimer; // The turn in which it runs ends with afterTurn.
     private volatile boolean stopped;
     private volatile boolean isSnapshotQueued;
     private volatile long transferDueNanos = Long.MAX_VALUE;
@@ -33,6 +35,7 @@ public final class NodeWork {
         this.time = time;
         this.pooledGroup = pooledGroup;
         this.node = node;
+        this.transferTimer = node.deadlines().timer(nowNanos -> {});
         this.apply = applying.task(pooledGroup, this::apply);
         this.check = checking.task(pooledGroup, this::check);
         this.catchUp = pools.catchUp().task(pooledGroup, this::catchUp);
@@ -51,10 +54,14 @@ public final class NodeWork {
         if (node.reader().hasWork()) {
             catchUp.scheduleAfterPush();
         }
+        long dueNanos = transferDueNanos;
+        if (dueNanos != Long.MAX_VALUE) { // After an overdue run, the job publishes its next deadline without an event.
+            transferTimer.at(dueNanos <= nowNanos ? nowNanos + Deadlines.POLL_NANOS : dueNanos);
+        }
         // A node that is rebuilding lost slots may have a local snapshot that it failed to read earlier. The transfer
         // job tries to read that snapshot again.
         if (node.transfers().hasTasks()
-                || transferDueNanos <= nowNanos
+                || dueNanos <= nowNanos
                 || node.driver().replica().isRebuilding()) {
             transfer.scheduleAfterPush();
         }
@@ -63,12 +70,6 @@ public final class NodeWork {
     /** Schedules the state machine, which has been given slots outside a turn. Only the loop may call this. */
     public void scheduleApply() {
         apply.scheduleAfterPush();
-    }
-
-    /** {@return the nanoseconds until a transfer must be checked; {@link Long#MAX_VALUE} if never} */
-    public long dueInNanos(long nowNanos) {
-        long due = transferDueNanos;
-        return due == Long.MAX_VALUE ? due : due - nowNanos;
     }
 
     /** Stops starting new work, and releases the resources held by transfers. Any thread may call this. */

@@ -94,7 +94,8 @@ final class SlotPathMutants {
                                 "group/CommandTimer",
                                 "STEADY_GROUP_MISSES_DEADLINE",
                                 "a command of a group on the fast path does not fail when its deadline passes",
-                                "if (!proposals.isIdle())", "if (false)")
+                                "if (!proposals.isIdle())",
+                                "if (false)")
                         .foundBy(TEST + "a_command_of_a_steady_group_fails_at_its_deadline"),
                 Mutant.runtime(
                                 "host/RunningGroup",
