@@ -130,11 +130,9 @@ public final class LeaderCalls {
 
     private void expire(long nowNanos) {
         for (LeaderCall<?> call : List.copyOf(pending)) {
-            if (call.isDone()) {
-                continue;
-            } else if (call.deadlineNanos() - nowNanos > 0) {
+            if (call.deadlineNanos() - nowNanos > 0) {
                 expiry.at(call.deadlineNanos());
-            } else {
+            } else if (!call.isDone()) {
                 call.expire();
             }
         }

@@ -193,7 +193,8 @@ public final class DivergenceDetector {
         for (Round round : rounds.values()) {
             if (round.judged || round.own == null) {
                 continue;
-            } else if (nowNanos - round.ownNanos >= timeoutNanos) {
+            }
+            if (nowNanos - round.ownNanos >= timeoutNanos) {
                 round.judged = true;
                 judge(round, nowNanos);
             } else {
