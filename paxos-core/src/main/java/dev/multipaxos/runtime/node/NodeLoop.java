@@ -185,7 +185,7 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
     private long ticksToSleep() {
         long nanos = SLEEP_NANOS_MAX;
         if (!replica.isLeader()) {
-            nanos = Math.min(nanos, loop.lastHeartbeatNanos() + 2 * heartbeatTicks * tickNanos - tickedNanos);
+            nanos = Math.min(nanos, loop.lastHeartbeatNanos() + 2 * tickNanos * heartbeatTicks - tickedNanos);
         } else if (!replica.register().isOnly(replica.self())) {
             nanos = Math.min(nanos, Math.max(0, heartbeatTicks - loop.ticksSinceHeartbeat()) * tickNanos);
         }

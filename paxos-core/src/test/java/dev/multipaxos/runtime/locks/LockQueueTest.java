@@ -66,7 +66,7 @@ class LockQueueTest {
         }
         Map<String, Long> costs = new TreeMap<>();
         for (int holder = 0; holder < 10; holder += 2) {
-            long last = length + holder;
+            long last = (long) length + holder;
             ToLongFunction<LockRequest> cost = request -> {
                 long before = Allocation.bytes();
                 LockReply reply = table.apply(request);
