@@ -47,6 +47,7 @@ public final class FlowControl implements Driver.Network {
     // The slots of the promise that was last sent with values, and the ballot of that promise.
     private @Nullable SentSlots promise;
     private Ballot promiseBallot = Ballot.ZERO;
+    private Ballot preparedBallot = Ballot.ZERO; // the ballot of this member's last Prepare
     private int responseTicks;
     private int heartbeats;
     private @Nullable Heartbeat lastHeartbeat;
@@ -68,6 +69,9 @@ public final class FlowControl implements Driver.Network {
 
     @Override
     public void send(int to, Message message) {
+        if (message instanceof Message.Prepare prepare) {
+            preparedBallot = prepare.ballot();
+        }
         if (message instanceof Accept accept) {
             FollowerFlow follower = follower(to);
             if (follower.takes(accept, links) && propose(to, follower.link(), accept)) {
@@ -96,7 +100,12 @@ public final class FlowControl implements Driver.Network {
         }
         int bytes = accept.value().bytes() + HEADER_BYTES;
         if (!link.window().admits(bytes)) {
-            return link.window().keep(bytes, () -> outbox.offer(to, accept));
+            return link.window().keep(bytes, () -> {
+                // This member may have moved on to a higher ballot while the proposal was waiting.
+                if (!accept.ballot().isBelow(preparedBallot)) {
+                    outbox.offer(to, accept);
+                }
+            });
         }
         boolean isQueued = outbox.offer(to, accept);
         link.afterWindowed(links.nowNanos());
