@@ -27,9 +27,6 @@ final class GroupLoop {
      */
     private static final int AWAITED_ELECTIONS = 4;
 
-    /** A group that skips its visits runs the tasks of {@link Deadlines#whileActive} at this interval. */
-    private static final long ACTIVE_NANOS = 1_000_000_000;
-
     private final GroupAssembly parts;
     private final EventLoop loop;
     private final Driver driver;
@@ -43,7 +40,6 @@ final class GroupLoop {
 
     private final long electionNanos;
 
-    private int tickStretch = 1; // as of the last visit
     private boolean mayHaveCalls;
     private long followerRequests;
     private long
@@ -62,25 +58,34 @@ final class GroupLoop {
         this.handshake = parts.network().handshake();
         this.deadlines = parts.deadlines();
         this.usesEvents = parts.execution().usesEvents();
+        deadlines.whileActive(nowNanos -> {
+            loop.pollMonitors();
+            leadership.publish();
+        });
     }
 
     /**
      * Processes all pending events.
      *
      * @param slotsInFlightMax see {@link Batcher#limitSlotsInFlight}
+     * @param activeNanos how long the tasks of {@link Deadlines#whileActive} may wait if the group skips its visits
      */
-    void turn(int slotsInFlightMax) {
+    void turn(int slotsInFlightMax, long activeNanos) {
         batcher.limitSlotsInFlight(slotsInFlightMax);
         mayHaveCalls |= loop.deliverEvents(false);
         mayHaveCalls |= leadership.poll();
         mayHaveCalls |= pollsForChosenSlots();
         if (loop.isDue()) {
-            completeTurn(0);
+            loop.runDue();
+            loop.submitAndFlush();
             mayHaveCalls = hasCalls();
-            deadlines.onActivity(ACTIVE_NANOS);
-            return;
+        } else {
+            submit();
         }
-        deadlines.onActivity(ACTIVE_NANOS);
+        deadlines.onActivity(activeNanos);
+    }
+
+    private void submit() {
         if (mayHaveCalls) {
             loop.submit();
         }
@@ -99,18 +104,13 @@ final class GroupLoop {
     /** Runs a complete turn that advances the protocol by the given number of ticks, possibly zero. */
     void visit(int ticks, int tickStretch, int slotsInFlightMax) {
         batcher.limitSlotsInFlight(slotsInFlightMax);
-        this.tickStretch = tickStretch;
         loop.deliverEvents(false);
-        deadlines.onActivity(0);
-        completeTurn(ticks);
-        mayHaveCalls = true;
-    }
-
-    private void completeTurn(int ticks) {
-        loop.pollMonitors();
+        loop.pollMonitors(); // The ticks must not make a member campaign that may not lead.
         loop.pass(ticks, tickStretch, loop.nowNanos());
+        deadlines.onActivity(0);
         loop.runDue();
         loop.submitAndFlush();
+        mayHaveCalls = true;
     }
 
     /**

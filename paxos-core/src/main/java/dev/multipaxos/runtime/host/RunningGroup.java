@@ -205,7 +205,9 @@ final class RunningGroup {
             node.visit(0, loop.tickStretch(), slotsInFlightMax());
             loop.tickScheduler().wake(place);
         } else {
-            node.turn(path == null ? slotsInFlightMax() : path.beginTurn());
+            node.turn(
+                    path == null ? slotsInFlightMax() : path.beginTurn(),
+                    loop.tickScheduler().activeNanos());
             if (replica.isHandingOver()) {
                 loop.tickScheduler().wake(place); // A transfer makes progress only in visits.
             }
@@ -310,7 +312,9 @@ final class RunningGroup {
         closePath();
         quiescence.meet();
         if (replica.slotOut() <= replica.chosenUpTo()) {
-            node.turn(slotsInFlightMax()); // This picks up the state machine's progress.
+            node.turn(
+                    slotsInFlightMax(),
+                    loop.tickScheduler().activeNanos()); // This picks up the state machine's progress.
         }
         boolean isWanted = isMoving && replica.isLeader() && move();
         boolean rests = !isWanted && node.isIdle() && quiescence.mayRest();

@@ -57,6 +57,11 @@ final class TickScheduler {
      */
     private static final int LINGER_ELECTIONS = 4;
 
+    /** The groups that skip their visits run their periodic work this often per second, all together. */
+    private static final int ACTIVE_RUNS_PER_SECOND = 100;
+
+    private static final long SECOND_NANOS = 1_000_000_000;
+
     private final TimeSource time;
     private final long tickNanos;
     private final ArrayDeque<Place> hurried = new ArrayDeque<>();
@@ -78,6 +83,11 @@ final class TickScheduler {
 
     int awake() {
         return hurried.size() + awake.size();
+    }
+
+    /** {@return the interval of a group's periodic work while it skips its visits; at least a second} */
+    long activeNanos() {
+        return Math.max(SECOND_NANOS, SECOND_NANOS / ACTIVE_RUNS_PER_SECOND * awake());
     }
 
     /** {@return when the next tick is needed, or the given time if that is earlier} */

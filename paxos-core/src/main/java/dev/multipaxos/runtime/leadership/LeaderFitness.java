@@ -50,6 +50,7 @@ public final class LeaderFitness {
     private Consumer<Slowdown> findings = finding -> {};
 
     private long checkedNanos;
+    private long checkedUpTo;
     private long requestedNanos;
     private long overtakenNanos; // For how long another member has been past the slot at which this member is stuck.
 
@@ -136,7 +137,10 @@ public final class LeaderFitness {
         }
         if (!reports.isHosted()) {
             reportTimer.at(reports.nextPeriodNanos());
+        } else if (replica.isLeader() && replica.chosenUpTo() != checkedUpTo) {
+            timer.at(nowNanos + rules.windowNanos()); // A host rarely visits a group that makes progress.
         }
+        checkedUpTo = replica.chosenUpTo();
         if (reports.needsSamples() || (replica.isLeader() && isStalled())) {
             timer.poll();
         }
