@@ -450,7 +450,6 @@ public final class ClientPort<C extends RemoteCall> implements SessionSender.Por
         }
     }
 
-    /** Marks the requests for resending that the leader has probably dropped, although its connection is intact. */
     // ---- time
 
     /**

@@ -385,7 +385,8 @@ public interface Transport extends AutoCloseable {
         }
 
         /**
-         * Runs a task periodically until the transport is closed.
+         * Runs a task periodically until the transport is closed. The node calls this method on the thread, and
+         * cancels the task whenever the time of its next turn changes, which can be once per tick.
          *
          * @param task the task, which must not throw
          * @param everyNanos the interval between runs, in nanoseconds

@@ -172,7 +172,7 @@ class ClientServiceTest {
     void pending_watch_queries_do_not_count_against_the_request_limit_of_commands() throws Exception {
         try (Cluster cluster = new Cluster(1)) {
             cluster.limits = cluster.limits.withPendingCalls(4);
-            cluster.startAll();
+            cluster.startAll().awaitLeader();
             Client client = new Client(cluster, 1);
             for (int id = 1; id <= 4; id++) {
                 client.send(watching(id, 0));
