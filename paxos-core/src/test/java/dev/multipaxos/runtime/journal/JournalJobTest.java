@@ -344,19 +344,16 @@ class JournalJobTest {
     @Tag("long")
     void an_idle_storage_is_notified_once_and_then_checks_free_space_periodically() throws StorageException {
         JournalJob job = job(OnLoop.ALWAYS);
-        assertThat(job.step()).isTrue();
-        assertThat(journal.idles)
-                .as("no record was written yet, and no free space check is due")
-                .isZero();
         job.append(new Record.Promised(PROMISED), PROMISED);
         job.sync(1);
         assertThat(job.step()).isTrue();
+        assertThat(journal.idles).as("the loop has just written").isZero();
         assertThat(job.step()).isTrue();
         assertThat(journal.idles).isEqualTo(1);
-        for (int look = 0; look < 20; look++) {
-            assertThat(job.step()).isTrue();
-        }
-        assertThat(journal.idles).as("free space is checked once a second").isEqualTo(2);
+        assertThat(job.step()).isTrue();
+        assertThat(journal.idles)
+                .as("the thread wakes only to check the free space")
+                .isEqualTo(2);
     }
 
     @Test

@@ -311,8 +311,8 @@ class ClientRetryTest {
             while (tries < 100 && client.loop.elapsed().compareTo(ofHours(1)) < 0) {
                 client.read(Guarantee.LINEARIZABLE, NO_DEADLINE); // The read's response shows that the leader is alive.
                 client.loop.runFor(ofMillis(900));
-                if (call.tries() > tries) {
-                    tries = call.tries();
+                if (call.submissions() > tries) {
+                    tries = call.submissions();
                     times.add(client.loop.elapsed());
                 }
             }
