@@ -52,7 +52,7 @@ final class ClientQueries {
      */
     private static final long LEADERLESS_WATCH_NANOS = 1_000_000_000L;
 
-    /** Watches, and the requests of some services, have a separate budget. Its size is {@code Limits.pendingBytes} divided by this number. */
+    /** Watches and some services have a separate budget, of {@code Limits.pendingBytes} divided by this number. */
     private static final int WATCHING_SHARE = 16;
 
     /**

@@ -114,8 +114,8 @@ final class GroupLoop {
     }
 
     /**
-     * {@return whether a command or a component needs action from the loop} Commands that this leader has already proposed do
-     * not count.
+     * {@return whether a command or a component needs action from the loop} Commands that this leader has already
+     * proposed do not count.
      */
     private boolean hasCalls() {
         boolean proposes = leadership.isLeading() ? proposals.hasUnsent() : !proposals.isIdle();

@@ -134,7 +134,7 @@ public final class Deadlines {
         return new Timer(task, Kind.LAZY);
     }
 
-    /** Runs a task at intervals of at least this length, like a {@link #lazyTimer}. The group can never be quiescent. */
+    /** Runs a task at intervals of at least this length, like a {@link #lazyTimer}. Not for hosted groups. */
     public void every(long intervalNanos, Task task) {
         lazyTimer(nowNanos -> {
                     every(intervalNanos, task);

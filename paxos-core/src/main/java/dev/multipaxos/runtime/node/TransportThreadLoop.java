@@ -133,7 +133,7 @@ public final class TransportThreadLoop implements Job {
         }
     }
 
-    /** A transport offers only a periodic timer, so the timer is replaced whenever the time of the next turn changes. */
+    /** A transport offers only a periodic timer, which is replaced whenever the time of the next turn changes. */
     private void setAlarm() {
         long nextNanos = loop.nextTickNanos();
         if (cancelAlarm == null || nextNanos != alarmNanos) {

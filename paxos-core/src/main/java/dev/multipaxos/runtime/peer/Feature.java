@@ -29,7 +29,7 @@ public record Feature(FeatureLevels levels, Awaits awaits, boolean trustsOffline
     public static final Feature ORDER =
             new Feature(FeatureLevels.ORDER, Awaits.FOR_EVENTS, true, "that cannot order commands");
 
-    /** {@return the feature of a host's catalog that gives all hosts at least this level, such as a group type needs} */
+    /** {@return the feature of the hosts' catalog that requires this level of all hosts, for a group type} */
     public static Feature ofHosts(int level) {
         FeatureLevels levels = FeatureLevels.HOSTS.raisedTo(new FeatureLevels(level, 0, 0, 0));
         return new Feature(levels, Awaits.NEVER, false, below(levels));
