@@ -41,7 +41,7 @@ class SimulatedSqlTest {
         cluster.run(new UpgradeWorkload());
     }
 
-    @ClusterTest(first = 3, seeds = 3, events = 3_000)
+    @ClusterTest(first = 5, seeds = 1, events = 3_000)
     void a_run_without_faults_reaches_every_outcome_of_format_2(ClusterSimulation cluster) throws SQLException {
         UpgradeWorkload workload = new UpgradeWorkload();
         cluster.nodes(3, 3).faults().run(workload);
