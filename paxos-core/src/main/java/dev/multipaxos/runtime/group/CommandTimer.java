@@ -50,7 +50,8 @@ final class CommandTimer {
 
     private void setExpiry(long nowNanos) {
         if (!proposals.isIdle()) {
-            expiry.at(nowNanos + Math.min(proposals.nanosToDeadline(nowNanos), WAIT_NANOS_MAX));
+            // The lower bound may stem from commands that ended long ago.
+            expiry.at(nowNanos + Math.max(0, Math.min(proposals.nanosToDeadline(nowNanos), WAIT_NANOS_MAX)));
         }
     }
 
