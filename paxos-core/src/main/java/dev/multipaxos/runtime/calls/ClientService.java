@@ -5,6 +5,7 @@ import dev.multipaxos.runtime.calls.Permission.Denial;
 import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.Execution;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.peer.Outbox;
@@ -41,7 +42,7 @@ import org.slf4j.Logger;
  * not the leader. Queries are passed to {@link ClientQueries}. Pending requests are bounded, both per client and in
  * total. Owned by the event loop; the apply thread sends the results ({@link ClientOutcomes}).
  */
-public final class ClientService {
+public final class ClientService implements Deadlines.Task {
     private static final Logger LOG = OneLineLog.of(ClientService.class);
 
     /** The limit for one client is the total budget divided by this number. */
@@ -308,7 +309,8 @@ public final class ClientService {
      * the members that a client knows may eventually be replaced. This method also reports the cluster's instance id
      * once that id is known.
      */
-    public void publishMembers() {
+    @Override
+    public void onDeadline(long nowNanos) {
         Map<Integer, String> now = members.get();
         MembershipHandler by = membershipHandler;
         long instanceId = execution.identity().instanceId();

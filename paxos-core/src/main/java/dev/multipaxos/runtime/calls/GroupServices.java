@@ -1,12 +1,12 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.wire.ServiceId;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Consumer;
 
 /** The services of one member of a group. Thread-safe. */
-public final class GroupServices {
+public final class GroupServices implements Iterable<GroupService> {
 
     private final List<GroupService> services = new CopyOnWriteArrayList<>();
 
@@ -24,8 +24,8 @@ public final class GroupServices {
         throw new IllegalArgumentException("the group has no service " + id.name());
     }
 
-    /** Passes an event to all services. Event loop only. */
-    public void forEach(Consumer<GroupService> event) {
-        services.forEach(event);
+    @Override
+    public Iterator<GroupService> iterator() {
+        return services.iterator();
     }
 }

@@ -11,7 +11,7 @@ import java.util.function.IntFunction;
  * its term or the connection to it is new, and when it has had no response and can no longer be in transit. Owned by
  * the event loop.
  */
-public final class LeaderCalls {
+public final class LeaderCalls implements Deadlines.Task {
 
     /** How long a request waits for its response before it may be sent again. */
     public static final long RETRY_NANOS = 1_000_000_000;
@@ -33,7 +33,7 @@ public final class LeaderCalls {
         this.links = links;
         this.deadlines = deadlines;
         this.expiry = deadlines.expiryTimer(this::expire);
-        this.retry = deadlines.timer(this::retry);
+        this.retry = deadlines.timer(this);
     }
 
     /** {@return the id of the leader; 0 if none is known or the node has stopped} Any thread may call this. */
@@ -87,7 +87,9 @@ public final class LeaderCalls {
      */
     public void leaderChanged(int now) {
         leader = now;
-        List.copyOf(pending).forEach(this::send);
+        for (LeaderCall<?> call : List.copyOf(pending)) {
+            send(call);
+        }
     }
 
     /** Repeats the requests if the connection to the leader is new, because the old one may have lost them. */
@@ -98,7 +100,8 @@ public final class LeaderCalls {
     }
 
     /** Forgets the calls that have ended, and repeats the requests that are due. */
-    private void retry(long nowNanos) {
+    @Override
+    public void onDeadline(long nowNanos) {
         pending.removeIf(call -> {
             boolean isDone = call.isDone();
             if (isDone) {

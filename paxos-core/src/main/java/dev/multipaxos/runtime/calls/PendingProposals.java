@@ -8,7 +8,8 @@ import dev.multipaxos.session.ClientSession;
 import dev.multipaxos.session.PriorityCalls;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.peer.ControlMessage;
-import java.util.function.Consumer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -36,6 +37,7 @@ public final class PendingProposals {
 
     private final MemberPort ordinary;
     private final LongFunction<MemberPort> priorityFactory;
+    private final List<MemberPort> ports = new ArrayList<>(1); // the priority session comes first
     private @Nullable MemberPort priority;
 
     /**
@@ -54,6 +56,7 @@ public final class PendingProposals {
             SessionRules rules,
             long nowNanos) {
         this.ordinary = new MemberPort(session, nonces, retryNanos, rules, nowNanos);
+        ports.add(ordinary);
         this.priorityFactory = now -> new MemberPort(session.addPriority(), nonces, retryNanos, rules, now);
     }
 
@@ -62,17 +65,11 @@ public final class PendingProposals {
             return ordinary;
         } else if (priority == null) {
             priority = priorityFactory.apply(ordinary.turnNanos());
+            ports.add(0, priority);
             priority.letSessionLapse();
             priority.termChanged(ordinary.term());
         }
         return priority;
-    }
-
-    private void forEach(Consumer<MemberPort> action) {
-        if (priority != null) {
-            action.accept(priority);
-        }
-        action.accept(ordinary);
     }
 
     public void guardBy(FeatureGuard features) {
@@ -102,7 +99,9 @@ public final class PendingProposals {
     }
 
     public void shrink() {
-        forEach(MemberPort::shrink);
+        for (MemberPort each : ports) {
+            each.shrink();
+        }
     }
 
     public void add(ProposeCall<?> call) {
@@ -129,31 +128,45 @@ public final class PendingProposals {
     }
 
     void onDeferred(long session, long sequence, long sentFloor) {
-        forEach(each -> each.onDeferred(session, sequence, sentFloor));
+        for (MemberPort each : ports) {
+            each.onDeferred(session, sequence, sentFloor);
+        }
     }
 
     public void termChanged(long token) {
-        forEach(each -> each.termChanged(token));
+        for (MemberPort each : ports) {
+            each.termChanged(token);
+        }
     }
 
     public void onOpened(long nonce, long opened) {
-        forEach(each -> each.onOpened(nonce, opened));
+        for (MemberPort each : ports) {
+            each.onOpened(nonce, opened);
+        }
     }
 
     void onLost(long session) {
-        forEach(each -> each.onLost(session));
+        for (MemberPort each : ports) {
+            each.onLost(session);
+        }
     }
 
     public void leaderChanged() {
-        forEach(MemberPort::leaderChanged);
+        for (MemberPort each : ports) {
+            each.leaderChanged();
+        }
     }
 
     public void sendAgain() {
-        forEach(MemberPort::sendAgain);
+        for (MemberPort each : ports) {
+            each.sendAgain();
+        }
     }
 
     public void onConnected() {
-        forEach(MemberPort::onConnected);
+        for (MemberPort each : ports) {
+            each.onConnected();
+        }
     }
 
     /** Like {@link #retry(long, LeaderLink)}, without measurements of the link. */
@@ -162,19 +175,27 @@ public final class PendingProposals {
     }
 
     public void retry(long nowNanos, LeaderLink link) {
-        forEach(each -> each.retry(nowNanos, link));
+        for (MemberPort each : ports) {
+            each.retry(nowNanos, link);
+        }
     }
 
     public void onReceipt(ControlMessage.ForwardReceipt receipt) {
-        forEach(each -> each.onReceipt(receipt));
+        for (MemberPort each : ports) {
+            each.onReceipt(receipt);
+        }
     }
 
     public void forwardRefused(long id, long againNanos) {
-        forEach(each -> each.forwardRefused(id, againNanos));
+        for (MemberPort each : ports) {
+            each.forwardRefused(id, againNanos);
+        }
     }
 
     public void commandRefused(ControlMessage.CommandRefused refused) {
-        forEach(each -> each.commandRefused(refused));
+        for (MemberPort each : ports) {
+            each.commandRefused(refused);
+        }
     }
 
     public boolean checkTimeouts(long nowNanos) {
@@ -183,10 +204,14 @@ public final class PendingProposals {
     }
 
     public void refuse(Supplier<PaxosException> why) {
-        forEach(each -> each.refuse(why));
+        for (MemberPort each : ports) {
+            each.refuse(why);
+        }
     }
 
     public void failAll(StopReason stopReason) {
-        forEach(each -> each.failAll(stopReason));
+        for (MemberPort each : ports) {
+            each.failAll(stopReason);
+        }
     }
 }

@@ -26,7 +26,7 @@ import java.util.function.Predicate;
  * Otherwise it goes to the leader or to a quorum of members. If the request is refused, the reads are retried with the
  * leader until their deadline. Owned by the event loop.
  */
-public final class PendingReads {
+public final class PendingReads implements Deadlines.Task {
 
     /** The source of a read index. */
     private enum ReadIndexSource {
@@ -83,7 +83,7 @@ public final class PendingReads {
             long pauseNanos,
             long firstToken) {
         this.outbox = outbox;
-        this.timer = deadlines.expiryTimer(this::checkTimeouts);
+        this.timer = deadlines.expiryTimer(this);
         this.apply = apply;
         this.lease = lease;
         this.lastReadIndex = new LastReadIndex(lease::nanoTime);
@@ -295,7 +295,8 @@ public final class PendingReads {
     }
 
     /** Retries requests that were lost, and expires reads that are past their deadline. */
-    private void checkTimeouts(long nowNanos) {
+    @Override
+    public void onDeadline(long nowNanos) {
         retryRequests(requestedNanos -> nowNanos - requestedNanos > retryNanos && isLost(requestedNanos, nowNanos));
         waiting.removeIf(read -> over(read, nowNanos, false));
         inFlight.values()

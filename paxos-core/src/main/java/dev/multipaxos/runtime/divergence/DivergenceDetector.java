@@ -25,7 +25,7 @@ import org.slf4j.Logger;
  * Each member decides for itself whether to stop. If another member has diverged, this class only reports the
  * divergence. {@link HistoryCheck} compares the executed commands. Owned by the event loop.
  */
-public final class DivergenceDetector {
+public final class DivergenceDetector implements Deadlines.Task {
     private static final Logger LOG = NodeLog.of(DivergenceDetector.class);
 
     /**
@@ -141,7 +141,7 @@ public final class DivergenceDetector {
             ExecutedHistory history,
             Context context,
             Deadlines deadlines) {
-        this.timer = deadlines.whileActive(this::checkTimeouts);
+        this.timer = deadlines.whileActive(this);
         this.self = self;
         this.program = program;
         this.timeoutNanos = timeoutNanos;
@@ -188,7 +188,8 @@ public final class DivergenceDetector {
     }
 
     /** Evaluates each interval whose missing digests have not arrived within the timeout. */
-    private void checkTimeouts(long nowNanos) {
+    @Override
+    public void onDeadline(long nowNanos) {
         historyCheck.poll();
         for (Round round : rounds.values()) {
             if (round.judged || round.own == null) {

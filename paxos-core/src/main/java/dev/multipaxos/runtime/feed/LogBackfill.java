@@ -28,7 +28,7 @@ import org.slf4j.Logger;
  * and appends them to the journal. Meanwhile the member is not ready, and holds up membership changes. Owned by the
  * event loop.
  */
-public final class LogBackfill {
+public final class LogBackfill implements Deadlines.Task {
     public record Parts(
             FeedLog log, Driver driver, JournalQueue journal, TransferJob transfers, LogPeers peers, TurnClock clock) {}
 
@@ -55,7 +55,7 @@ public final class LogBackfill {
         this.parts = parts;
         this.replica = parts.driver().replica();
         this.alpha = alpha;
-        this.timer = parts.clock().deadlines().whileActive(nowNanos -> advanceSearch());
+        this.timer = parts.clock().deadlines().whileActive(this);
         this.pageSize = new PageSize(parts.log().pageBytes());
         SlotRanges chosen = replica.chosenUpTo() == 0 ? SlotRanges.EMPTY : SlotRanges.of(1, replica.chosenUpTo());
         this.gaps = chosen.without(parts.log().journal().chosenSlots(0).without(lost));
@@ -86,6 +86,11 @@ public final class LogBackfill {
     public String progress() {
         long slot = copiedSlot;
         return slot == 0 ? "" : "it is copying the log that the change feed retains, and has reached slot " + slot;
+    }
+
+    @Override
+    public void onDeadline(long nowNanos) {
+        advanceSearch();
     }
 
     /** Starts, repeats or ends the search for the next page. */

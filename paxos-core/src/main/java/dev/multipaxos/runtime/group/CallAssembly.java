@@ -117,7 +117,7 @@ final class CallAssembly {
                         valueBytesMax,
                         leaderCalls::leader,
                         peerProgress::isBehind));
-        context.deadlines().whileActive(nowNanos -> clients.publishMembers());
+        context.deadlines().whileActive(clients);
     }
 
     private static Batcher batcher(GroupContext context, Applier apply, CommandCosts costs) {

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
  * Keeps the time for the path of commands. All commands share one deadline, so a command allocates no timer. Owned by
  * the event loop.
  */
-final class CommandTimer {
+final class CommandTimer implements Deadlines.Task {
 
     /** A longer wait is cut short, so that an adjustment of the wall clock is eventually noticed. */
     private static final long WAIT_NANOS_MAX = 60_000_000_000L;
@@ -26,7 +26,7 @@ final class CommandTimer {
         this.batcher = parts.batcher();
         this.leadership = parts.leadership();
         Deadlines deadlines = parts.clock().deadlines();
-        this.expiry = deadlines.expiryTimer(this::expire);
+        this.expiry = deadlines.expiryTimer(this);
         this.timer = deadlines.whileActive(nowNanos -> {
             parts.apply().flushLazyTasks();
             if (!parts.admissionControl().holdsForwards()) {
@@ -55,7 +55,8 @@ final class CommandTimer {
         }
     }
 
-    private void expire(long nowNanos) {
+    @Override
+    public void onDeadline(long nowNanos) {
         if (proposals.checkTimeouts(nowNanos)) {
             batcher.forgetEnded();
         }

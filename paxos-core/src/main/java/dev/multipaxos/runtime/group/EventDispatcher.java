@@ -201,7 +201,9 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
 
     @Override
     public void onReachable(PeerGate.Reachable peer) {
-        parts.services().forEach(service -> service.onConnection(peer.node(), peer.connected()));
+        for (GroupService service : parts.services()) {
+            service.onConnection(peer.node(), peer.connected());
+        }
         if (peer.connected()) {
             parts.network().onConnected(peer.node());
             parts.bootstrapBarrier().request(peer.node());

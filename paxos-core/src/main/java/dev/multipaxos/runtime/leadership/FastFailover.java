@@ -7,7 +7,7 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.peer.PeerNetwork;
-import java.util.Comparator;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.slf4j.Logger;
@@ -77,13 +77,24 @@ public final class FastFailover {
     /** Returns the member with the highest priority that is reachable and fit to lead. The lowest id breaks a tie. */
     private int firstCandidate(Replica replica) {
         Set<Integer> reachable = network.connected();
-        List<Integer> candidates = replica.register().members().nodes().stream()
-                .filter(node -> node == replica.self() || reachable.contains(node))
-                .filter(node -> !network.isWitness(node))
-                .filter(node -> !disks.nodes().contains(node))
-                .toList();
-        return fitness.fittest(candidates).stream()
-                .max(Comparator.comparingInt(network.addresses()::priority).thenComparing(Comparator.reverseOrder()))
-                .orElse(0);
+        List<Integer> candidates = new ArrayList<>();
+        for (int node : replica.register().members().nodes()) {
+            boolean isReachable = node == replica.self() || reachable.contains(node);
+            if (isReachable && !network.isWitness(node) && disks.of(node).isEmpty()) {
+                candidates.add(node);
+            }
+        }
+        int first = 0;
+        for (int node : fitness.fittest(candidates)) {
+            int lead = first == 0
+                    ? 1
+                    : Integer.compare(
+                            network.addresses().priority(node),
+                            network.addresses().priority(first));
+            if (lead > 0 || (lead == 0 && node < first)) {
+                first = node;
+            }
+        }
+        return first;
     }
 }

@@ -21,7 +21,7 @@ import org.slf4j.Logger;
  * that hangs leaves after one window. A leader that is slow or distant leaves once the same member has been better in
  * several consecutive windows. The leader never steps down without a successor. Owned by the event loop.
  */
-public final class LeaderFitness {
+public final class LeaderFitness implements Deadlines.Task {
 
     private static final Logger LOG = NodeLog.of(LeaderFitness.class);
 
@@ -82,8 +82,8 @@ public final class LeaderFitness {
         this.reports = reports;
         this.rules = reports.rules();
         this.clock = clock;
-        this.timer = clock.deadlines().whileActive(this::check);
-        this.reportTimer = clock.deadlines().lazyTimer(this::check);
+        this.timer = clock.deadlines().whileActive(this);
+        this.reportTimer = clock.deadlines().lazyTimer(this);
         this.transfers = new TransferRateLimit(6 * rules.windowNanos(), 600 * rules.windowNanos());
         this.checkedNanos = clock.nowNanos();
         this.comparedNanos = checkedNanos;
@@ -122,7 +122,8 @@ public final class LeaderFitness {
     }
 
     /** Samples the member, and starts a transfer if one is due. */
-    private void check(long nowNanos) {
+    @Override
+    public void onDeadline(long nowNanos) {
         reports.update(nowNanos);
         long elapsedNanos = Math.min(nowNanos - checkedNanos, rules.periodNanos());
         checkedNanos = nowNanos;

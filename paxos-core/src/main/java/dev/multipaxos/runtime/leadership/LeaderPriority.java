@@ -13,7 +13,7 @@ import java.util.function.LongPredicate;
  * the leader and has been able to lead for some time. A node that hangs or is clearly slower than the leader does not
  * ask, but a node that is farther from a quorum does. Owned by the event loop.
  */
-public final class LeaderPriority {
+public final class LeaderPriority implements Deadlines.Task {
 
     /** The node must have been able to lead for this many election timeouts before it asks. */
     private static final int ELECTIONS = 8;
@@ -59,10 +59,11 @@ public final class LeaderPriority {
 
     /** Starts the checks, which are frequent enough to notice a short time in which this node could not lead. */
     public void start(Deadlines deadlines) {
-        deadlines.every(initialDelayNanos / ELECTIONS / 4, this::requestIfDue);
+        deadlines.every(initialDelayNanos / ELECTIONS / 4, this);
     }
 
-    private void requestIfDue(long nowNanos) {
+    @Override
+    public void onDeadline(long nowNanos) {
         int present = leadership.leader();
         if (present != leader) {
             leader = present;

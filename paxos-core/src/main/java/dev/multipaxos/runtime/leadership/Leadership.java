@@ -9,6 +9,7 @@ import dev.multipaxos.runtime.calls.ClientService;
 import dev.multipaxos.runtime.calls.CommandIntake;
 import dev.multipaxos.runtime.calls.ForwardedProposals;
 import dev.multipaxos.runtime.calls.Forwarder;
+import dev.multipaxos.runtime.calls.GroupService;
 import dev.multipaxos.runtime.calls.GroupServices;
 import dev.multipaxos.runtime.calls.LeaderCalls;
 import dev.multipaxos.runtime.calls.PendingProposals;
@@ -132,7 +133,9 @@ public final class Leadership implements PendingProposals.Target {
         parts.reads().leaderChanged();
         parts.featureLevelUpgrade().leaderChanged();
         parts.leaderCalls().leaderChanged(leader); // after the batcher is cleared, because it may send commands
-        parts.services().forEach(service -> service.onLeaderChanged(leader));
+        for (GroupService service : parts.services()) {
+            service.onLeaderChanged(leader);
+        }
         if (another) {
             announceLeaderChange();
         }

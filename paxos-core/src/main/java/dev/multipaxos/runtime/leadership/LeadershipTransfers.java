@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Handles requests to transfer leadership. Every node handles the requests of its local application, and the leader
  * also handles the requests of other members. Owned by the event loop.
  */
-public final class LeadershipTransfers {
+public final class LeadershipTransfers implements Deadlines.Task {
 
     /** A request from the local application. */
     private static final class LocalTransferRequest {
@@ -65,7 +65,7 @@ public final class LeadershipTransfers {
             Leadership leadership,
             Deadlines deadlines) {
         this.deadlines = deadlines;
-        this.timer = deadlines.expiryTimer(this::checkTimeouts);
+        this.timer = deadlines.expiryTimer(this);
         this.self = self;
         this.driver = driver;
         this.network = network;
@@ -254,7 +254,8 @@ public final class LeadershipTransfers {
         return network.isConnected(node) && !network.isWitness(node) && network.supports(node, FeatureLevels.MEMBERS);
     }
 
-    private void checkTimeouts(long nowNanos) {
+    @Override
+    public void onDeadline(long nowNanos) {
         if (!localRequests.isEmpty() || !requesters.isEmpty()) {
             timer.poll();
         }

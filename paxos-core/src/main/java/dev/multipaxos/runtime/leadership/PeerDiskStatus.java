@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.leadership;
 
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.wire.FeatureLevels;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * repeated periodically and expires when the repetitions stop. Nodes with a request service also
  * report their free space, for the {@link DiskReservePolicy}. Owned by the event loop.
  */
-public final class PeerDiskStatus {
+public final class PeerDiskStatus implements Deadlines.Task {
 
     /** The number of repeat intervals after which a report expires. */
     private static final int REPEATS = 4;
@@ -81,10 +82,11 @@ public final class PeerDiskStatus {
     /** Starts to repeat this node's report, and to discard the expired reports of other nodes. */
     public void start() {
         clock.deadlines().whileActive(nowNanos -> hasChanged = true); // A connection may have changed.
-        clock.deadlines().every(repeatNanos / 2, nowNanos -> refreshReports());
+        clock.deadlines().every(repeatNanos / 2, this);
     }
 
-    private void refreshReports() {
+    @Override
+    public void onDeadline(long nowNanos) {
         hasChanged = true;
         if (!own.equals(NOTHING) && clock.nowNanos() - lastSentNanos >= repeatNanos) {
             sendToAll();

@@ -25,7 +25,7 @@ import java.util.function.LongSupplier;
  * Derives the slowdowns and the lags of all members from their fitness reports, for the status of a node or a host. So
  * every member can name a member that hangs. Owned by the event loop, except for {@link #view}.
  */
-public final class SlowdownDetector {
+public final class SlowdownDetector implements Deadlines.Task {
 
     /** The results that are published to other threads. */
     public record View(List<Slowdown> slowdowns, Map<Integer, Duration> lags) {
@@ -93,7 +93,7 @@ public final class SlowdownDetector {
         this.batcher = batcher;
         this.rejections = rejections;
         this.nowNanos = deadlines.nowNanos();
-        deadlines.every(rules.periodNanos(), this::update);
+        deadlines.every(rules.periodNanos(), this);
     }
 
     /** Makes a host's catalog count the rejections of all groups. */
@@ -119,7 +119,8 @@ public final class SlowdownDetector {
         add(new Slowdown(peer, Cause.LINK_SILENT, detail), 0, EVENT_WINDOWS * rules.windowNanos());
     }
 
-    private void update(long now) {
+    @Override
+    public void onDeadline(long now) {
         nowNanos = now;
         List<Integer> members = List.copyOf(replica.register().members().nodes());
         List<Candidate> known = reports.of(members, now);

@@ -15,9 +15,9 @@ public final class Deadlines {
     /** The interval at which a component checks a condition that no event announces. */
     public static final long POLL_NANOS = 20_000_000;
 
-    /** Work that runs on the event loop. */
+    /** Work on the event loop. Components implement it themselves, because each lambda slows down the start. */
     public interface Task {
-        void run(long nowNanos);
+        void onDeadline(long nowNanos);
     }
 
     private enum Kind {
@@ -92,7 +92,11 @@ public final class Deadlines {
 
     Deadlines(TurnClock clock) {
         this.clock = clock;
-        this.activity = timer(nowNanos -> activeTasks.forEach(task -> task.run(nowNanos)));
+        this.activity = timer(nowNanos -> {
+            for (int i = 0; i < activeTasks.size(); i++) {
+                activeTasks.get(i).onDeadline(nowNanos);
+            }
+        });
         activity.at(clock.nowNanos());
     }
 
@@ -138,7 +142,7 @@ public final class Deadlines {
     public void every(long intervalNanos, Task task) {
         lazyTimer(nowNanos -> {
                     every(intervalNanos, task);
-                    task.run(nowNanos);
+                    task.onDeadline(nowNanos);
                 })
                 .at(clock.nowNanos() + intervalNanos);
     }
@@ -205,7 +209,7 @@ public final class Deadlines {
         for (Timer timer : due) {
             if (timer.isSet && timer.dueNanos - nowNanos <= 0) { // An earlier task may have cancelled the timer.
                 timer.cancel();
-                timer.task.run(nowNanos);
+                timer.task.onDeadline(nowNanos);
             }
         }
     }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * serves the nodes that come to join. A member that was started with {@code cluster(…)} also joins by itself. Owned by
  * the event loop, except where stated otherwise.
  */
-public final class AutomaticMembership {
+public final class AutomaticMembership implements Deadlines.Task {
 
     /** {@code executedMembers} returns the membership according to the executed slots, on any thread. */
     public record Parts(
@@ -58,7 +58,7 @@ public final class AutomaticMembership {
             Parts parts,
             TurnClock clock) {
         this.parts = parts;
-        this.timer = clock.deadlines().whileActive(this::check);
+        this.timer = clock.deadlines().whileActive(this);
         clock.deadlines().every(JoinHistory.INTERVAL_NANOS, this::observe);
         AddressBook addresses = parts.network().addresses();
         MemberChanges changes = parts.changes();
@@ -113,7 +113,8 @@ public final class AutomaticMembership {
         return read.future();
     }
 
-    private void check(long nowNanos) {
+    @Override
+    public void onDeadline(long nowNanos) {
         list.check();
         if (join != null && !join.isDone()) {
             join.checkTimeouts(nowNanos);

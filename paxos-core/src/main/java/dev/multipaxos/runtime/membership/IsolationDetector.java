@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.membership;
 
 import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.leadership.Leadership;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.PeerNetwork;
 import java.util.function.LongSupplier;
@@ -10,18 +11,25 @@ import java.util.function.LongSupplier;
  * Reconnects when this node receives no messages although peers are connected. The node may have been removed while it
  * was unreachable, and peers report a removal only when the node connects to them. Owned by the event loop.
  */
-public final class IsolationDetector {
+public final class IsolationDetector implements Deadlines.Task {
 
     private static final int ELECTIONS = 4;
 
     private final PeerNetwork network;
     private final Leadership leadership;
     private final TurnClock clock;
+    private final LongSupplier lastFrames; // supplies the time at which the last frame arrived
     private final long timeoutNanos;
     private long lastReceivedNanos;
     private long checkedNanos;
 
-    public IsolationDetector(GroupConfig<?, ?> settings, PeerNetwork network, Leadership leadership, TurnClock clock) {
+    public IsolationDetector(
+            GroupConfig<?, ?> settings,
+            PeerNetwork network,
+            Leadership leadership,
+            TurnClock clock,
+            LongSupplier lastFrames) {
+        this.lastFrames = lastFrames;
         this.network = network;
         this.leadership = leadership;
         this.clock = clock;
@@ -30,13 +38,14 @@ public final class IsolationDetector {
         this.checkedNanos = lastReceivedNanos;
     }
 
-    /** Starts the checks. The argument supplies the time at which the last frame arrived. */
-    public void start(LongSupplier lastFrameNanos) {
-        clock.deadlines().every(timeoutNanos / 8, nowNanos -> checkTimeouts(lastFrameNanos.getAsLong()));
+    public void start() {
+        clock.deadlines().every(timeoutNanos / 8, this);
     }
 
     /** Reconnects to all connected peers if the timeout has elapsed. */
-    private void checkTimeouts(long lastFrameNanos) {
+    @Override
+    public void onDeadline(long nowNanos) {
+        long lastFrameNanos = lastFrames.getAsLong();
         // A pause of this process is no silence of its peers, whose messages it may not have read yet.
         lastReceivedNanos += Math.max(0, clock.nowNanos() - checkedNanos - timeoutNanos / 2);
         checkedNanos = clock.nowNanos();

@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * configuration. Requests are repeated to each new leader, so none of this state needs to be durable. Owned by the
  * event loop.
  */
-public final class MemberChanges implements MembershipHandler {
+public final class MemberChanges implements MembershipHandler, Deadlines.Task {
 
     public record Parts(
             Driver driver,
@@ -92,7 +92,7 @@ public final class MemberChanges implements MembershipHandler {
         this.leadership = leadership;
         this.disks = disks;
         this.clock = clock;
-        this.timer = clock.deadlines().timer(this::checkTimeouts);
+        this.timer = clock.deadlines().timer(this);
         this.lastSentNanos = clock.nowNanos();
     }
 
@@ -105,7 +105,8 @@ public final class MemberChanges implements MembershipHandler {
     }
 
     /** Checks the progress of the local requests and repeats them. */
-    private void checkTimeouts(long nowNanos) {
+    @Override
+    public void onDeadline(long nowNanos) {
         boolean isRepeatDue = nowNanos - lastSentNanos >= REPEAT_NANOS;
         lastSentNanos = isRepeatDue ? nowNanos : lastSentNanos;
         Register register = replica.register();

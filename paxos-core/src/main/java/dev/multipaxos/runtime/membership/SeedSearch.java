@@ -25,7 +25,7 @@ import java.util.function.LongSupplier;
  * seeds), and asks them for the members' current addresses. This is necessary because all members may have moved since
  * this node last ran. After a failed request, the next address is tried immediately. Owned by the event loop.
  */
-public final class SeedSearch {
+public final class SeedSearch implements Deadlines.Task {
 
     private static final long REQUEST_INTERVAL_NANOS = 2_000_000_000;
 
@@ -50,7 +50,7 @@ public final class SeedSearch {
             BooleanSupplier isMissing,
             Deadlines deadlines) {
         this.isMissing = isMissing;
-        this.timer = deadlines.whileActive(this::requestIfDue);
+        this.timer = deadlines.whileActive(this);
         this.identity = identity;
         this.instanceId = instanceId;
         this.transport = settings.transport();
@@ -80,7 +80,8 @@ public final class SeedSearch {
     }
 
     /** Queries the next address if a request is due and a member is unreachable. */
-    private void requestIfDue(long nowNanos) {
+    @Override
+    public void onDeadline(long nowNanos) {
         if (seeds.isEmpty() || !isMissing.getAsBoolean()) {
             return;
         }

@@ -91,7 +91,8 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
                 parts.mailbox(),
                 parts.membershipMonitor()::isMissingSome,
                 deadlines);
-        new IsolationDetector(settings, parts.network(), parts.leadership(), parts.clock()).start(loop::lastFrameNanos);
+        new IsolationDetector(settings, parts.network(), parts.leadership(), parts.clock(), loop::lastFrameNanos)
+                .start();
         new LeaderPriority(
                         settings,
                         replica,

@@ -33,7 +33,7 @@ import org.slf4j.Logger;
  * higher levels. A connected member has announced its levels; {@link #ofOffline} gives the rules for the others. Until
  * the levels are raised, a {@link FeatureGuard} holds back the commands that depend on them. Owned by the event loop.
  */
-public final class FeatureLevelUpgrade {
+public final class FeatureLevelUpgrade implements Deadlines.Task {
     private static final Logger LOG = NodeLog.of(FeatureLevelUpgrade.class);
 
     private final NodeIdentity identity;
@@ -77,7 +77,7 @@ public final class FeatureLevelUpgrade {
         this.agreed = agreed;
         this.handshake = handshake;
         this.connected = connected;
-        deadlines.whileActive(nowNanos -> due = true); // Peers may have announced new levels.
+        deadlines.whileActive(this);
         if (identity.group() == BootstrapConfig.CATALOG) {
             features = List.of(Feature.ofHosts(0));
         }
@@ -165,6 +165,12 @@ public final class FeatureLevelUpgrade {
     public void leaderChanged() {
         proposed = FeatureLevels.NONE;
         hasCaughtUp = false;
+        due = true;
+    }
+
+    /** Schedules a check, because peers may have announced new levels. */
+    @Override
+    public void onDeadline(long nowNanos) {
         due = true;
     }
 

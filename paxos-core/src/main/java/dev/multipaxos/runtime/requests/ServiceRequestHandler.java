@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * Each request counts against the {@link RequestBudget} until its response is sent or its deadline passes. Owned by the
  * event loop.
  */
-public final class ServiceRequestHandler {
+public final class ServiceRequestHandler implements Deadlines.Task {
 
     /** The connections to the other members. */
     public interface Peers {
@@ -71,7 +71,7 @@ public final class ServiceRequestHandler {
      * @param timeoutNanos how long the service may take to respond before the request is abandoned
      */
     ServiceRequestHandler(Parts parts, Deadlines deadlines, long timeoutNanos) {
-        this.expiry = deadlines.expiryTimer(this::abandonOverdue);
+        this.expiry = deadlines.expiryTimer(this);
         this.parts = parts;
         this.timeoutNanos = timeoutNanos;
     }
@@ -144,7 +144,8 @@ public final class ServiceRequestHandler {
         }
     }
 
-    private void abandonOverdue(long nowNanos) {
+    @Override
+    public void onDeadline(long nowNanos) {
         open.removeIf(request -> {
             boolean isOverdue = request.deadlineNanos - nowNanos <= 0;
             if (isOverdue) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * what a restart may replay, it asks for the provider's newest snapshot, and fetches it unless it costs more than the
  * slots that it covers. Owned by the event loop.
  */
-public final class SnapshotShortcut {
+public final class SnapshotShortcut implements Deadlines.Task {
 
     /** What to do with the offer of a snapshot. */
     public enum Offer {
@@ -57,7 +57,7 @@ public final class SnapshotShortcut {
 
     public SnapshotShortcut(
             Applier apply, Snapshots snapshots, BiConsumer<Integer, ControlMessage> network, Deadlines deadlines) {
-        deadlines.whileActive(this::requestIfDue);
+        deadlines.whileActive(this);
         this.apply = apply;
         this.snapshots = snapshots;
         this.network = network;
@@ -87,7 +87,7 @@ public final class SnapshotShortcut {
         for (Value value : reply.values()) {
             now.receivedBytes += value.bytes();
         }
-        requestIfDue(nowNanos);
+        onDeadline(nowNanos);
         return !now.hasAsked || now.hasDeclined || nowNanos - now.firstAskedNanos >= SnapshotReceiver.STALLED_NANOS;
     }
 
@@ -100,7 +100,8 @@ public final class SnapshotShortcut {
     }
 
     /** Asks for a snapshot if the missing log is long. */
-    private void requestIfDue(long nowNanos) {
+    @Override
+    public void onDeadline(long nowNanos) {
         if (!offerers.isEmpty() && apply.executedUpTo() > 0) {
             offerers = Set.of();
         }

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * ({@link SnapshotVerification}). The new snapshot is then promoted, which means that it replaces the previous snapshot
  * and that part of the log.
  */
-public final class Snapshots {
+public final class Snapshots implements Deadlines.Task {
 
     /**
      * The snapshot status that other threads can read.
@@ -123,7 +123,7 @@ public final class Snapshots {
             Consumer<Consumer<NodeListener>> notifier,
             Deadlines deadlines) {
         this.deadlines = deadlines;
-        this.timer = deadlines.whileActive(this::startIfDue);
+        this.timer = deadlines.whileActive(this);
         this.retention = retention;
         this.isAutomatic = trim.retention().snapshotEveryBytes() > 0;
         this.overdue = new OverdueTrim(trim.retention());
@@ -156,7 +156,8 @@ public final class Snapshots {
         encryption = status;
     }
 
-    private void startIfDue(long nowNanos) {
+    @Override
+    public void onDeadline(long nowNanos) {
         trim.trimIfDue();
         snapshotVerification.endIfLong(journal.position());
         settle();

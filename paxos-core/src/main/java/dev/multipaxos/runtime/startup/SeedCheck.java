@@ -32,7 +32,7 @@ import org.slf4j.Logger;
  *
  * <p>Owned by the event loop. Responses arrive on the transport's threads.
  */
-public final class SeedCheck implements Participation {
+public final class SeedCheck implements Participation, Deadlines.Task {
     private static final Logger LOG = NodeLog.of(SeedCheck.class);
 
     /** The timeout of a round of requests, and the interval between rounds. */
@@ -41,6 +41,7 @@ public final class SeedCheck implements Participation {
     private final NodeSettings<?, ?> settings;
     private final NodeIdentity identity;
     private final LongSupplier instanceId;
+    private final Replica replica;
     private final List<String> seeds;
     private final Deadlines.Timer timer;
     private final Set<String> awaited = ConcurrentHashMap.newKeySet();
@@ -59,7 +60,8 @@ public final class SeedCheck implements Participation {
             LongSupplier instanceId,
             Replica replica,
             Deadlines deadlines) {
-        this.timer = deadlines.whileActive(nowNanos -> check(replica.register().isMember(replica.self()), nowNanos));
+        this.timer = deadlines.whileActive(this);
+        this.replica = replica;
         JoinConfig joinConfig = settings.joinConfig();
         this.settings = settings;
         this.identity = identity;
@@ -103,7 +105,9 @@ public final class SeedCheck implements Participation {
      * @throws StorageRefused in two cases: the node is not a member and its seeds lead only to another cluster; or its
      *     directory is an old copy from the time when it was the only member
      */
-    private void check(boolean isMember, long nowNanos) {
+    @Override
+    public void onDeadline(long nowNanos) {
+        boolean isMember = replica.register().isMember(replica.self());
         boolean isDue = !hasRequested || nowNanos - requestedNanos >= ROUND_NANOS;
         // Read the awaited set before the results. A response is evaluated before its seed is removed from the awaited
         // set. If the set is empty now, the results below are therefore complete.

@@ -48,6 +48,7 @@ final class LeakCheckExclusions {
             # threads, sizes, and resources that are kept for reuse
             runtime.group.AdminService handlers
             runtime.calls.GroupServices services
+            runtime.calls.PendingProposals ports
             PaxosNode$Builder *
             runtime.config.MemberOptions *
             runtime.calls.Batcher grownBytesMax slotsInFlightMax
