@@ -281,7 +281,9 @@ public final class PendingReads implements Deadlines.Task {
     /** Requeues the requests that the leader has not responded to, when the leader or its connection is new. */
     public void leaderChanged() {
         pausing = false;
-        retryRequests(requestedNanos -> true);
+        if (!inFlight.isEmpty()) {
+            retryRequests(requestedNanos -> true);
+        }
     }
 
     private void retryRequests(LongPredicate isLost) {

@@ -17,6 +17,7 @@ import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.runtime.startup.MemberStart;
 import dev.multipaxos.runtime.startup.ProtocolNumbers;
 import dev.multipaxos.runtime.startup.RecoveredState;
+import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage;
@@ -78,9 +79,9 @@ final class PeerAssembly {
                 context.execution().members().now());
         book.learnAll(recovered.journalMetadata().contacts());
         book.learnAll(start.contacts());
-        identity.bootstrapConfig()
-                .members()
-                .forEach(member -> book.learn(new Contact(member.node(), member.address(), 0)));
+        for (BootstrapConfig.InitialMember member : identity.bootstrapConfig().members()) {
+            book.learn(new Contact(member.node(), member.address(), 0));
+        }
         return book;
     }
 

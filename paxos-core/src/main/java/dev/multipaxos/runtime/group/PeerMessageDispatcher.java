@@ -261,7 +261,9 @@ final class PeerMessageDispatcher implements PeerFrames {
         } else if (controlMessage instanceof ControlMessage.Probe probe) {
             parts.network().onProbe(from, probe, parts.storage().writingNanos());
         } else if (controlMessage instanceof ControlMessage.ResponsePending pending) {
-            parts.flow().onResponsePending(from, pending, parts.driver());
+            if (pending.isPromise() || sources.isTrusted(from)) { // Waiting for slots that are dropped would be futile.
+                parts.flow().onResponsePending(from, pending, parts.driver());
+            }
         } else if (controlMessage instanceof ControlMessage.Forward forward) {
             requests++;
             parts.forwarder()

@@ -38,15 +38,15 @@ final class WitnessSnapshotRequester {
         long fromSlot = snapshots.missing();
         long interval = snapshots.isAwaitedByHost() ? URGENT_INTERVAL_NANOS : REQUEST_INTERVAL_NANOS;
         int leader = replica.leader();
-        if (fromSlot > 0 && fromSlot <= replica.chosenUpTo() && leader != 0) { // No member has a later snapshot.
-            timer.poll();
+        if (fromSlot == 0 || leader == 0 || !network.supports(leader, FeatureLevels.MEMBERS)) {
+            return;
         }
-        if (fromSlot > 0
-                && leader != 0
-                && nowNanos - lastRequestNanos >= interval
-                && network.supports(leader, FeatureLevels.MEMBERS)) {
+        if (nowNanos - lastRequestNanos >= interval) {
             lastRequestNanos = nowNanos;
             network.send(leader, new ControlMessage.SnapshotWanted(fromSlot));
+        }
+        if (fromSlot <= replica.chosenUpTo()) { // No member can have a later snapshot.
+            timer.at(lastRequestNanos + interval);
         }
     }
 }

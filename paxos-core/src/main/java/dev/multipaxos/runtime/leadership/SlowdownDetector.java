@@ -137,7 +137,9 @@ public final class SlowdownDetector implements Deadlines.Task {
         checkLeader(known);
         checkLoad();
         Map<Integer, Duration> lags = lags(members);
-        findings.values().removeIf(finding -> now - finding.untilNanos() > 0);
+        if (!findings.isEmpty()) {
+            findings.values().removeIf(finding -> now - finding.untilNanos() > 0);
+        }
         List<Slowdown> visible = new ArrayList<>();
         for (Finding finding : findings.values()) {
             if (now - finding.fromNanos() >= 0 && !isHiddenByHang(finding.slowdown())) {
@@ -237,8 +239,10 @@ public final class SlowdownDetector implements Deadlines.Task {
     /** If the link to the leader has become slow, that explains the leader's distance, and may be due to load. */
     private void checkLeader(List<Candidate> all) {
         int leader = replica.leader();
-        boolean isExplained = findings.keySet().stream()
-                .anyMatch(key -> key.cause() == Cause.LINK_SLOW && (leader == self || key.member() == leader));
+        boolean isExplained = false;
+        for (Key key : findings.keySet()) {
+            isExplained |= key.cause() == Cause.LINK_SLOW && (leader == self || key.member() == leader);
+        }
         for (Candidate one : all) {
             if (one.member() == leader && !isExplained) {
                 compare(

@@ -20,24 +20,20 @@ public final class Deadlines {
         void onDeadline(long nowNanos);
     }
 
-    private enum Kind {
-        ORDINARY,
-        EXPIRY,
-        LAZY
-    }
-
     /** A task with at most one deadline. Of several requests the earliest counts, and the task then asks again. */
     public final class Timer implements Comparable<Timer> {
         private final Task task;
-        private final Kind kind;
+        private final boolean isExpiry;
+        private final boolean isLazy;
         private final long number = ++lastNumber;
         private boolean isSet;
         private boolean isPoll;
         private long dueNanos;
 
-        private Timer(Task task, Kind kind) {
+        private Timer(Task task, boolean isExpiry, boolean isLazy) {
             this.task = task;
-            this.kind = kind;
+            this.isExpiry = isExpiry;
+            this.isLazy = isLazy;
         }
 
         /** Runs the task at this time, unless it is due earlier. */
@@ -119,7 +115,7 @@ public final class Deadlines {
 
     /** {@return a timer that is not set} */
     public Timer timer(Task task) {
-        return new Timer(task, Kind.ORDINARY);
+        return new Timer(task, false, false);
     }
 
     /**
@@ -127,7 +123,7 @@ public final class Deadlines {
      * the protocol.
      */
     public Timer expiryTimer(Task task) {
-        return new Timer(task, Kind.EXPIRY);
+        return new Timer(task, /* isExpiry= */ true, false);
     }
 
     /**
@@ -135,7 +131,7 @@ public final class Deadlines {
      * share that heartbeat's packets.
      */
     public Timer lazyTimer(Task task) {
-        return new Timer(task, Kind.LAZY);
+        return new Timer(task, false, /* isLazy= */ true);
     }
 
     /** Runs a task at intervals of at least this length, like a {@link #lazyTimer}. Not for hosted groups. */
@@ -180,7 +176,7 @@ public final class Deadlines {
         for (Timer timer : pending) {
             if (timer.dueNanos - latestNanos >= 0) {
                 break;
-            } else if (timer.kind != Kind.LAZY) {
+            } else if (!timer.isLazy) {
                 return timer.dueNanos;
             }
         }
@@ -202,7 +198,7 @@ public final class Deadlines {
         for (Timer timer : pending) {
             if (timer.dueNanos - nowNanos > 0) {
                 break;
-            } else if (!onlyExpiries || timer.kind == Kind.EXPIRY) {
+            } else if (!onlyExpiries || timer.isExpiry) {
                 due.add(timer);
             }
         }

@@ -55,7 +55,9 @@ final class JoinHistory {
 
     /** Called periodically, while this node knows a leader. Otherwise it might take a new member for a non-member. */
     void update(Register register, PeerNetwork network, long nowNanos) {
-        joins.values().removeIf(recent -> nowNanos - recent.lastNanos() > JOINS_NANOS);
+        if (!joins.isEmpty()) {
+            joins.values().removeIf(recent -> nowNanos - recent.lastNanos() > JOINS_NANOS);
+        }
         countJoins(nowNanos);
         for (Contact contact : addresses.contacts()) {
             if (!register.isMember(contact.node())) {
@@ -64,25 +66,27 @@ final class JoinHistory {
                 nonMembers.put(contact.node(), new NonMember(known.firstSeenNanos(), seenNanos));
             }
         }
-        nonMembers.keySet().removeIf(node -> register.named().containsAll(node, node));
+        if (!nonMembers.isEmpty()) {
+            nonMembers.keySet().removeIf(node -> register.named().containsAll(node, node));
+        }
         Set<Integer> lingering = new TreeSet<>();
-        Map.copyOf(nonMembers).forEach((node, seen) -> {
-            if (nowNanos - seen.lastSeenNanos() > GONE_NANOS) {
-                nonMembers.remove(node);
-                addresses.forget(node);
-            } else if (nowNanos - seen.firstSeenNanos() > PROMPT_NANOS) {
-                lingering.add(node);
+        for (Map.Entry<Integer, NonMember> seen : Map.copyOf(nonMembers).entrySet()) {
+            if (nowNanos - seen.getValue().lastSeenNanos() > GONE_NANOS) {
+                nonMembers.remove(seen.getKey());
+                addresses.forget(seen.getKey());
+            } else if (nowNanos - seen.getValue().firstSeenNanos() > PROMPT_NANOS) {
+                lingering.add(seen.getKey());
             }
-        });
+        }
         waiting = Set.copyOf(lingering);
     }
 
     private void countJoins(long nowNanos) {
-        addresses.members().forEach((node, address) -> {
-            if (!members.containsKey(node)) {
-                joins.put(Address.plain(address), new Joins(joinsAt(address) + 1, nowNanos));
+        for (Map.Entry<Integer, String> member : addresses.members().entrySet()) {
+            if (!members.containsKey(member.getKey())) {
+                joins.put(Address.plain(member.getValue()), new Joins(joinsAt(member.getValue()) + 1, nowNanos));
             }
-        });
+        }
         members = addresses.members();
     }
 }

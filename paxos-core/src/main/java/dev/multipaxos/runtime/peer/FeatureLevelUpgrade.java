@@ -14,7 +14,6 @@ import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -22,7 +21,6 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -101,10 +99,14 @@ public final class FeatureLevelUpgrade implements Deadlines.Task {
 
     /** Makes the leader enable a feature as soon as its conditions hold. */
     public void want(Feature feature) {
-        features = Stream.concat(features.stream(), Stream.of(feature))
-                .distinct()
-                .sorted(Comparator.comparingInt(one -> -one.levels().level()))
-                .toList();
+        List<Feature> sorted = new ArrayList<>(features);
+        int index = 0;
+        while (index < sorted.size()
+                && sorted.get(index).levels().level() > feature.levels().level()) {
+            index++;
+        }
+        sorted.add(index, feature);
+        features = List.copyOf(sorted);
         due = true;
     }
 

@@ -246,8 +246,13 @@ public final class FlowControl implements Driver.Network {
 
     /** Forgets the members that have left the group, and advances the questions about slots. */
     public void maintain(Replica replica) {
-        followers.removeIf(follower -> replica.register().isRemoved(follower.member()));
-        followers.forEach(follower -> follower.values().requestProbe(links.nowNanos()));
+        for (int i = followers.size() - 1; i >= 0; i--) {
+            if (replica.register().isRemoved(followers.get(i).member())) {
+                followers.remove(i);
+            } else {
+                followers.get(i).values().requestProbe(links.nowNanos());
+            }
+        }
     }
 
     /** {@return a count that changes whenever this member sends a heartbeat} */

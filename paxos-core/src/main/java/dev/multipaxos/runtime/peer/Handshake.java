@@ -17,12 +17,12 @@ import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.Hello.Cause;
 import dev.multipaxos.wire.peer.HelloCodec;
 import dev.multipaxos.wire.stored.PeerStorageRecord;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -288,14 +288,13 @@ public final class Handshake {
     }
 
     private synchronized void noteLagging() {
-        lagging = required.equals(FeatureLevels.NONE)
-                ? Set.of()
-                : storages.entrySet().stream()
-                        .filter(peer -> !members.isRemoved(peer.getKey()))
-                        .filter(peer -> !peer.getValue().levels().covers(required))
-                        .map(Map.Entry::getKey)
-                        .collect(Collectors.collectingAndThen(
-                                Collectors.toSet(), Set::copyOf)); // All empty sets are then one object.
+        Set<Integer> found = new HashSet<>();
+        for (Map.Entry<Integer, KnownStorage> peer : storages.entrySet()) {
+            if (!members.isRemoved(peer.getKey()) && !peer.getValue().levels().covers(required)) {
+                found.add(peer.getKey());
+            }
+        }
+        lagging = required.equals(FeatureLevels.NONE) ? Set.of() : Set.copyOf(found); // All empty sets are one object.
     }
 
     /**

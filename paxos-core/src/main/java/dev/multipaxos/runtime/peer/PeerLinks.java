@@ -142,7 +142,9 @@ public final class PeerLinks {
      * @param spacing gives the number of election timeouts between two periodic probes of a peer
      */
     public void probe(Outbox outbox, Register members, IntUnaryOperator spacing) {
-        links.forEach((peer, link) -> {
+        for (Map.Entry<Integer, LinkState> entry : links.entrySet()) {
+            int peer = entry.getKey();
+            LinkState link = entry.getValue();
             if (!link.isConnected() && members.isRemoved(peer)) {
                 links.remove(peer);
             }
@@ -152,7 +154,7 @@ public final class PeerLinks {
                     due = link.nextProbe(factor, clock.nowNanos())) {
                 outbox.send(peer, due);
             }
-        });
+        }
     }
 
     long nowNanos() {
