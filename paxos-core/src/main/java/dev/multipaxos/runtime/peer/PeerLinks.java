@@ -5,6 +5,7 @@ import dev.multipaxos.core.Parameters;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.wire.peer.ControlMessage.Probe;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -142,11 +143,12 @@ public final class PeerLinks {
      * @param spacing gives the number of election timeouts between two periodic probes of a peer
      */
     public void probe(Outbox outbox, Register members, IntUnaryOperator spacing) {
-        for (Map.Entry<Integer, LinkState> entry : links.entrySet()) {
+        for (Iterator<Map.Entry<Integer, LinkState>> all = links.entrySet().iterator(); all.hasNext(); ) {
+            Map.Entry<Integer, LinkState> entry = all.next();
             int peer = entry.getKey();
             LinkState link = entry.getValue();
             if (!link.isConnected() && members.isRemoved(peer)) {
-                links.remove(peer);
+                all.remove();
             }
             int factor = spacing.applyAsInt(peer);
             for (Probe due = link.nextProbe(factor, clock.nowNanos());
