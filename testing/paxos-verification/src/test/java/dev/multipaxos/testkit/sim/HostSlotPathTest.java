@@ -339,6 +339,11 @@ class HostSlotPathTest {
 
         CompletableFuture<Integer> transfer =
                 requireNonNull(world.host(1).open(moved)).node().transferLeadership(2, SteppedHosts.TIMEOUT);
+        world.await(
+                "the transfer begins",
+                world.timing.tick().multipliedBy(2),
+                () -> !world.host(1).replica(moved).isLeader()
+                        || world.host(1).replica(moved).isHandingOver());
         world.await("the transfer ends", world.elections(2), transfer::isDone);
         assertThat(transfer).isCompletedWithValue(2);
 

@@ -98,11 +98,11 @@ final class SlotPathMutants {
                                 "if (false)")
                         .foundBy(TEST + "a_command_of_a_steady_group_fails_at_its_deadline"),
                 Mutant.runtime(
-                                "host/RunningGroup",
+                                "leadership/LeadershipTransfers",
                                 "TRANSFER_WAITS_FOR_CALM",
                                 "a leadership transfer makes no progress while its group is busy",
-                                "if (replica.isHandingOver())",
-                                "if (false)")
+                                "timer.at(deadlines.nowNanos());",
+                                "")
                         .foundBy(TEST + "leadership_is_transferred_while_the_window_is_full"));
     }
 }
