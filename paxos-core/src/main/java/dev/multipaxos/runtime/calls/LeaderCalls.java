@@ -87,6 +87,10 @@ public final class LeaderCalls implements Deadlines.Task {
      */
     public void leaderChanged(int now) {
         leader = now;
+        sendAll();
+    }
+
+    private void sendAll() {
         for (LeaderCall<?> call : List.copyOf(pending)) {
             send(call);
         }
@@ -95,11 +99,14 @@ public final class LeaderCalls implements Deadlines.Task {
     /** Repeats the requests if the connection to the leader is new, because the old one may have lost them. */
     public void onConnected(int node) {
         if (node == leader) {
-            leaderChanged(node);
+            sendAll();
         }
     }
 
-    /** Forgets the calls that have ended, and repeats the requests that are due. */
+    /**
+     * Forgets the calls that have ended, and repeats the requests that are due. This task polls while a call is
+     * pending, because other threads end the calls, and no event announces that a request is lost or outdated.
+     */
     @Override
     public void onDeadline(long nowNanos) {
         pending.removeIf(call -> {

@@ -11,6 +11,7 @@ import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.util.OutOfLine;
 
 /**
  * Runs the event loop of a group on a host. When a host runs thousands of groups, their data is not in the CPU cache.
@@ -76,13 +77,17 @@ final class GroupLoop {
         mayHaveCalls |= leadership.poll();
         mayHaveCalls |= pollsForChosenSlots();
         if (loop.isDue()) {
-            loop.runDue();
-            loop.submitAndFlush();
-            mayHaveCalls = hasCalls();
+            OutOfLine.run(this::runDue);
         } else {
             submit();
         }
         deadlines.onActivity(activeNanos);
+    }
+
+    private void runDue() {
+        loop.runDue();
+        loop.submitAndFlush();
+        mayHaveCalls = hasCalls();
     }
 
     private void submit() {

@@ -9,6 +9,7 @@ import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.wire.peer.ControlMessage.Fitness;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -203,14 +204,18 @@ public final class LeaderFitness implements Deadlines.Task {
             comparison = null;
             return;
         }
-        List<Comparison> all = successors(nowNanos).stream()
-                .sorted(Comparator.comparingInt((Candidate other) -> addresses.priority(other.member()))
-                        .reversed()
-                        .thenComparingLong(Candidate::quorumNanos))
-                .flatMap(other -> List.of(Cause.APPLY_SLOW, Cause.DISK_SLOW, Cause.LEADER_DISTANT).stream()
-                        .filter(cause -> isBetter(other, own, cause))
-                        .map(cause -> new Comparison(cause, other.member())))
-                .toList();
+        List<Candidate> others = successors(nowNanos);
+        others.sort(Comparator.comparingInt((Candidate other) -> addresses.priority(other.member()))
+                .reversed()
+                .thenComparingLong(Candidate::quorumNanos));
+        List<Comparison> all = new ArrayList<>();
+        for (Candidate other : others) {
+            for (Cause cause : List.of(Cause.APPLY_SLOW, Cause.DISK_SLOW, Cause.LEADER_DISTANT)) {
+                if (isBetter(other, own, cause)) {
+                    all.add(new Comparison(cause, other.member()));
+                }
+            }
+        }
         if (comparison != null && all.contains(comparison) && sinceNanos < 3 * rules.windowNanos()) {
             windows++;
         } else {
