@@ -48,8 +48,9 @@ final class SimulatedNode extends SimulatedProcess {
     private int incarnation; // incremented at every start and every crash
     private int version; // the application version
     // The number of times that the node's size limits were raised by an upgrade. An upgrade raises them only if the
-    // node is already allowed to vote.
+    // node has voted. Otherwise the node may take them for a correction of its bootstrap configuration.
     private int upgrades;
+    private boolean hasVoted;
     private long pausedUntil;
     // The latest end time of any pause. Events that a pause has deferred do not run before this time, even if the pause
     // is later shortened.
@@ -385,7 +386,7 @@ final class SimulatedNode extends SimulatedProcess {
     private void upgrade() {
         if (stranger == null && swarm.isUpgraded(id, incarnation)) {
             version++;
-            upgrades += confirmed ? 1 : 0;
+            upgrades += hasVoted ? 1 : 0;
             observer.struck(Fault.UPGRADES);
         }
         Rollout rollout = simulation.rollout();
@@ -497,6 +498,7 @@ final class SimulatedNode extends SimulatedProcess {
             return;
         }
         confirmed |= node.isConfirmed();
+        hasVoted |= confirmed && replica.promised().round() > 0;
         simulation.foreignState().checkProgress(this);
         check(!(replica.isLeader() && swarm.isWitness(id)), () -> "witness: " + this + " leads");
         boolean hadReason = hasReasonToLead;
