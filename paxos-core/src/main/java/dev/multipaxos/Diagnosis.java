@@ -3,6 +3,7 @@ package dev.multipaxos;
 import dev.multipaxos.NodeHealth.Problem;
 import dev.multipaxos.NodeHealth.Reason;
 import dev.multipaxos.runtime.membership.FaultTolerance;
+import dev.multipaxos.runtime.monitoring.PortGaps;
 import dev.multipaxos.runtime.store.LostData;
 import dev.multipaxos.spi.ClientConnections;
 import dev.multipaxos.spi.DiskSpace;
@@ -76,6 +77,7 @@ final class Diagnosis {
             diagnosis.checkLoad();
             diagnosis.checkClientConnections();
             diagnosis.checkSlowdowns();
+            diagnosis.checkPorts();
             if (diagnosis.host != null) {
                 diagnosis.problems.addAll(HostDiagnosis.of(diagnosis.host));
             } else {
@@ -341,6 +343,12 @@ final class Diagnosis {
                             : "the " + noun + " holds " + load.memoryBytes() + " of at most " + load.memoryBytesMax()
                                     + " bytes in memory",
                     "Reduce the number of concurrent requests; further requests will soon be rejected");
+        }
+    }
+
+    private void checkPorts() {
+        if (!status.portGaps().isEmpty()) {
+            add(Reason.SPI_INCOMPLETE, String.join("; ", status.portGaps()), PortGaps.ADVICE);
         }
     }
 

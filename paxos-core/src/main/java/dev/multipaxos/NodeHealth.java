@@ -125,7 +125,12 @@ public final class NodeHealth {
         /** Files were lost or corrupted, and no snapshot has replaced them yet: {@link NodeStatus.Storage#damaged}. */
         STORAGE_DAMAGED(false),
         /** Clients use nine tenths of the allowed connections, or more: {@link NodeStatus.Load#clientConnections}. */
-        CLIENTS_NEAR_LIMIT(false);
+        CLIENTS_NEAR_LIMIT(false),
+        /**
+         * A custom storage or transport lacks an optional method that the member needs after a failure, for example to
+         * be replaced. The problem names the methods, and {@code docs/guide/contracts.md} describes them.
+         */
+        SPI_INCOMPLETE(false);
 
         private final boolean keepsFromWork;
 

@@ -1,6 +1,7 @@
 package dev.multipaxos;
 
 import dev.multipaxos.core.Ballot;
+import dev.multipaxos.runtime.monitoring.PortGaps;
 import dev.multipaxos.spi.ClientConnections;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.wire.PeerText;
@@ -357,6 +358,21 @@ public final class NodeStatus extends NodeStatusProperties {
     /** Durations below this value are omitted from the string form. */
     private static final long SHOWN_MILLIS = 100;
 
+    static {
+        PortGaps.register(new PortGaps() {
+            @Override
+            public List<String> of(NodeStatus status) {
+                return status.portGaps();
+            }
+
+            @Override
+            public NodeStatusBuilder set(NodeStatusBuilder builder, List<String> gaps) {
+                builder.portGaps = List.copyOf(gaps);
+                return builder;
+            }
+        });
+    }
+
     private final NodeStatusValues values;
 
     NodeStatus(NodeStatusBuilder from) {
@@ -418,7 +434,8 @@ public final class NodeStatus extends NodeStatusProperties {
                         from.origin,
                         from.joining,
                         from.unlisted),
-                from.security);
+                from.security,
+                from.portGaps);
     }
 
     /**
@@ -490,8 +507,9 @@ public final class NodeStatus extends NodeStatusProperties {
 
     /** {@return a builder that starts with the values of this status} */
     public NodeStatusBuilder toBuilder() {
-        return builder()
-                .node(node())
+        NodeStatusBuilder builder = builder();
+        builder.portGaps = portGaps();
+        return builder.node(node())
                 .group(group())
                 .role(role())
                 .leader(leader())
@@ -650,6 +668,11 @@ public final class NodeStatus extends NodeStatusProperties {
         return values.security;
     }
 
+    /** {@return what the storage and the transport cannot do} Applications see this in the {@link #health}. */
+    List<String> portGaps() {
+        return values.portGaps;
+    }
+
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof NodeStatus status && values.equals(status.values);
@@ -680,7 +703,8 @@ public final class NodeStatus extends NodeStatusProperties {
             Load load,
             Peers peers,
             Members membership,
-            SecurityStatus security) {
+            SecurityStatus security,
+            List<String> portGaps) {
 
         @Override
         public String toString() {

@@ -79,6 +79,7 @@ public final class NodeStatusBuilder {
     int phase1;
     int phase2;
     SecurityStatus security = SecurityStatus.NONE;
+    List<String> portGaps = List.of();
 
     NodeStatusBuilder() {}
 

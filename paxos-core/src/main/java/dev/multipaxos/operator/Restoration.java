@@ -391,9 +391,11 @@ public final class Restoration implements AutoCloseable {
                 founding.strip(),
                 keepsSessions);
         Bytes stored = storage.foundingRecord();
-        if (stored == null || stored.length() > 0) {
-            throw new IOException(storage + (stored == null ? " cannot report whether it is empty" : " is not empty")
-                    + ": restore into an empty directory");
+        if (stored == null) {
+            throw new IOException(storage + " cannot report whether it is empty, which a restore needs: it must"
+                    + " override DurableStorage.foundingRecord");
+        } else if (stored.length() > 0) {
+            throw new IOException(storage + " is not empty: restore into an empty directory");
         }
         try (storage) {
             plan.write(target, storage);

@@ -6,7 +6,8 @@ package dev.multipaxos.spi;
  * @param level how the free space affects the node
  * @param usableBytes how many bytes this process can still write; {@link Long#MAX_VALUE} if unlimited or unknown
  * @param reason a human-readable explanation of why the level is not {@link Level#PLENTY}, such as the thresholds for
- *     the free space and the setting that changes them; empty if there is no explanation
+ *     the free space and the setting that changes them, or of why the space is unknown; empty if there is no
+ *     explanation
  */
 public record DiskSpace(Level level, long usableBytes, String reason) {
 
@@ -26,6 +27,10 @@ public record DiskSpace(Level level, long usableBytes, String reason) {
 
     /** The free space of a storage that cannot fill up or cannot measure its free space. */
     public static final DiskSpace PLENTY = new DiskSpace(Level.PLENTY, Long.MAX_VALUE);
+
+    /** The result of the default method. The runtime recognizes it by the end of the reason. */
+    static final DiskSpace UNKNOWN =
+            new DiskSpace(Level.PLENTY, Long.MAX_VALUE, "unknown, because the storage lacks DurableStorage.space");
 
     /**
      * Creates an instance without a reason.

@@ -17,6 +17,11 @@ public class IsolatedTransport implements Transport {
     public void connect(int node, String address) {}
 
     @Override
+    public void ask(String address, Bytes hello, Bytes request, Answer answer) {
+        answer.failed(address + ": this member opens no connections");
+    }
+
+    @Override
     public boolean send(int node, Bytes head, Bytes body) {
         return false;
     }

@@ -3,6 +3,7 @@ package dev.multipaxos.testkit;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.StorageException.Code;
@@ -342,6 +343,16 @@ public final class MemoryStorage implements DurableStorage {
     @Override
     public DiskSpace space() {
         return space;
+    }
+
+    @Override
+    public boolean readsPastCache() {
+        return true;
+    }
+
+    @Override
+    public EncryptionStatus encryption() {
+        return EncryptionStatus.NONE;
     }
 
     @Override

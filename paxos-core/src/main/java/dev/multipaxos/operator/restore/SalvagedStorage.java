@@ -2,8 +2,8 @@ package dev.multipaxos.operator.restore;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.ForwardingStorage;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.util.ForwardingStorage;
 import dev.multipaxos.util.SettlingVisitor;
 import java.io.IOException;
 

@@ -83,6 +83,10 @@ public final class SurvivorSource implements RestoreSource {
             throws IOException {
         BootstrapConfig bootstrapConfig = bootstrapConfigOf(storage);
         int node = storage.node();
+        if (node < 0) {
+            throw new IOException(storage + " does not report its node id, which a recovery needs: it must override"
+                    + " DurableStorage.node");
+        }
         storage.salvage();
         long storageId = storage.open(node, Objects.requireNonNull(storage.foundingRecord()))
                 .storageId();
@@ -116,7 +120,10 @@ public final class SurvivorSource implements RestoreSource {
     /** {@return the bootstrap configuration of a storage that is not open} */
     public static BootstrapConfig bootstrapConfigOf(DurableStorage storage) throws IOException {
         Bytes stored = storage.foundingRecord();
-        if (stored == null || stored.length() == 0) {
+        if (stored == null) {
+            throw new IOException(storage + " does not report its founding record, which a recovery needs: it must"
+                    + " override DurableStorage.foundingRecord and node");
+        } else if (stored.length() == 0) {
             throw new IOException(storage + " is empty");
         }
         try {

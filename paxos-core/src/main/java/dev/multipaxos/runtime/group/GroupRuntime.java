@@ -44,6 +44,7 @@ import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.monitoring.Meters;
+import dev.multipaxos.runtime.monitoring.PortGaps;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.PeerGate;
 import dev.multipaxos.runtime.peer.PeerNetwork;
@@ -73,6 +74,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,6 +107,7 @@ public final class GroupRuntime<C, R> {
     private final RequestBudget requestBudget;
     private final AtomicLong changes = new AtomicLong(); // the number of membership changes requested so far
     private final AtomicReference<@Nullable StopReason> ending = new AtomicReference<>();
+    private volatile List<String> portGaps = List.of(); // stays empty for a hosted group; the catalog has the host's
     private @Nullable Set<Consumer<PaxosException>> stopListeners; // guarded by this; allocated on first use
 
     GroupRuntime(
@@ -522,6 +525,18 @@ public final class GroupRuntime<C, R> {
                         && executed <= assembly.leadership().chosenAtElection());
     }
 
+    /** Sets what the storage and the transport cannot do, for the health. */
+    public void reportPortGaps(List<String> gaps) {
+        portGaps = List.copyOf(gaps);
+    }
+
+    private List<String> portGaps() {
+        String ofJournal = assembly.storage().writer().portGap();
+        return ofJournal.isEmpty()
+                ? portGaps
+                : Stream.concat(portGaps.stream(), Stream.of(ofJournal)).toList();
+    }
+
     /** {@return the node's current status} */
     public NodeStatus status() {
         Leadership.View view = assembly.leadership().view();
@@ -535,6 +550,7 @@ public final class GroupRuntime<C, R> {
         SlowdownDetector.View slow = runsAsNode ? assembly.slowdowns().view() : SlowdownDetector.View.NONE;
         boolean lags = why == null && executed < view.knownUpTo();
         NodeStatusBuilder status = NodeStatus.builder();
+        PortGaps.access().set(status, portGaps());
         if (stores != null && settings.stateMachine() instanceof StoreReporter reporter) {
             stores.addTo(status, List.of(List.of(reporter)));
         }

@@ -46,6 +46,7 @@ import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.runtime.snapshot.Throttle;
 import dev.multipaxos.runtime.startup.ClusterDiscovery;
 import dev.multipaxos.runtime.startup.Launcher;
+import dev.multipaxos.runtime.startup.PortCheck;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.util.FileErrors;
@@ -112,7 +113,7 @@ public final class HostRuntime {
     public static HostRuntime start(HostSettings settings) {
         boolean interrupted = Thread.interrupted(); // An interrupt would close the file channels.
         try {
-            HostRuntime host = open(settings, TimeSource.SYSTEM);
+            HostRuntime host = open(settings, TimeSource.SYSTEM, new PortCheck());
             host.run();
             return host;
         } catch (IOException | RuntimeException e) {
@@ -134,13 +135,21 @@ public final class HostRuntime {
      *     released
      */
     public static HostRuntime open(HostSettings settings, TimeSource time) throws IOException {
+        return open(settings, time, null);
+    }
+
+    private static HostRuntime open(HostSettings settings, TimeSource time, @Nullable PortCheck ports)
+            throws IOException {
         Mailbox<HostLoop> mailbox = new Mailbox<>(settings.options().limits.arrivingBytes());
         HostTransport transport = new HostTransport(settings.options().transport(), mailbox);
         HostAssembly parts = null;
         try {
-            parts = assemble(settings, time, mailbox, transport);
+            parts = assemble(settings, time, mailbox, transport, ports);
             HostRuntime host = new HostRuntime(parts);
             NodeStart.listen(parts.catalogRuntime());
+            if (ports != null) {
+                parts.catalogRuntime().reportPortGaps("host", ports);
+            }
             LOG.info("host {} has {} groups", parts.self(), host.groups().size());
             return host;
         } catch (IOException | RuntimeException | Error e) {
@@ -153,7 +162,11 @@ public final class HostRuntime {
     }
 
     private static HostAssembly assemble(
-            HostSettings settings, TimeSource time, Mailbox<HostLoop> mailbox, HostTransport transport)
+            HostSettings settings,
+            TimeSource time,
+            Mailbox<HostLoop> mailbox,
+            HostTransport transport,
+            @Nullable PortCheck ports)
             throws IOException {
         MemberOptions options = settings.options();
         BatchQueue<JournalWrites> writers = new BatchQueue<>();
@@ -178,6 +191,9 @@ public final class HostRuntime {
         if (completed.node() > HostEntry.ID_MAX) {
             throw new IOException("the next host id is " + completed.node() + ", but the maximum is " + HostEntry.ID_MAX
                     + ": specify an id that was never used, with join(new Member(id, address), …)");
+        }
+        if (ports != null) {
+            ports.beforeOpen(options.storage());
         }
         ProposalPause pause = new ProposalPause();
         NodeRuntime<CatalogCommand, CatalogResult> node = NodeRuntime.open(completed, new Wiring() {

@@ -7,6 +7,8 @@ import dev.multipaxos.core.Record;
 import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.runtime.monitoring.PortGaps;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
@@ -69,6 +71,7 @@ public final class JournalWriter {
     private volatile long durablyChosenUpTo;
     private volatile Record.@Nullable Installed installed; // The last such record that is durable.
     private volatile long trimmedUpTo;
+    private volatile String portGap = "";
     private LongSupplier retainedFrom = () -> Long.MAX_VALUE;
     private @Nullable LoopEvent<JournalEvents> afterBackfill; // sent after the next sync
 
@@ -237,7 +240,18 @@ public final class JournalWriter {
         Bytes few = requirement.encode();
         if (!storage.required().equals(few)) {
             storage.require(few);
+            // Only a write shows whether the storage keeps these bytes. Each start writes the feature levels.
+            if (portGap.isEmpty() && few.length() > 0 && storage.required().length() == 0) {
+                portGap = "the storage lacks DurableStorage.require or required, so a restart forgets if the cluster"
+                        + " has refused it as an old or diverged copy";
+                NodeLog.of(JournalWriter.class).warn("{}: {}. {}", storage, portGap, PortGaps.ADVICE);
+            }
         }
+    }
+
+    /** {@return what the storage has turned out to be unable to do; empty if nothing} */
+    public String portGap() {
+        return portGap;
     }
 
     /**

@@ -81,6 +81,11 @@ final class KeyRotation {
     private void run() {
         try {
             checkRunning();
+            if (storage.encryption().oldKeyFiles() < 0) {
+                throw new PaxosException.Unavailable("node " + node + " cannot finish the key rotation, because its"
+                        + " storage lacks DurableStorage.encryption. Keep the old keys. A wrapper gets that method by"
+                        + " extending ForwardingStorage");
+            }
             storage.reloadKeys();
             for (long pause = FIRST_PAUSE_MILLIS; !isDone(); pause = Math.min(2 * pause, PAUSE_MILLIS_MAX)) {
                 rewrite();

@@ -26,9 +26,11 @@ import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.memory.OutOfMemoryGuard;
 import dev.multipaxos.runtime.monitoring.ListenerDispatcher;
+import dev.multipaxos.runtime.monitoring.PortGaps;
 import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.runtime.startup.ClusterJoin;
 import dev.multipaxos.runtime.startup.MemberStart;
+import dev.multipaxos.runtime.startup.PortCheck;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.Transport;
@@ -140,6 +142,19 @@ public final class NodeRuntime<C, R> {
         return environment.journal();
     }
 
+    /**
+     * Reports what the storage and the transport cannot do, once in the log and from now on in the health.
+     *
+     * @param kind "node" or "host"
+     */
+    public void reportPortGaps(String kind, PortCheck check) {
+        List<String> gaps = check.finish(settings.storage(), settings.transport());
+        if (!gaps.isEmpty()) {
+            group.reportPortGaps(gaps);
+            LOG.warn("{} {}: {}. {}", kind, settings.node(), String.join("; ", gaps), PortGaps.ADVICE);
+        }
+    }
+
     /** Creates and starts the threads. This is the last step of starting a node. */
     public void run() {
         callbacks.begin(threads.forCallbacks("callbacks"));
@@ -205,13 +220,13 @@ public final class NodeRuntime<C, R> {
                 ClusterJoin.clientHello(settings.group(), assembly.identity().cluster());
         CompletableFuture<Boolean> checked = new CompletableFuture<>();
         fileChecks.checkThen(() -> checked.complete(true));
-        return new StatusSurvey<>(settings.transport(), hello, parse)
-                .collect(others, timeoutNanos)
+        StatusSurvey<T> survey = new StatusSurvey<>(settings.transport(), hello, parse);
+        return survey.collect(others, timeoutNanos)
                 .thenCombineAsync(
                         Delays.completeOnTimeout(checked, false, timeoutNanos, TimeUnit.NANOSECONDS),
-                        (responses, isChecked) -> evaluate.apply(
+                        (responses, isChecked) -> survey.explain(evaluate.apply(
                                 Stream.concat(isChecked ? Stream.of(own.get()) : Stream.empty(), responses.stream())
-                                        .toList()),
+                                        .toList())),
                         by::execute);
     }
 

@@ -1,7 +1,9 @@
 package dev.multipaxos.runtime.node;
 
+import dev.multipaxos.StopSafety;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.monitoring.StatusText;
+import dev.multipaxos.runtime.startup.PortCheck;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.util.Delays;
 import dev.multipaxos.util.OneLineLog;
@@ -14,7 +16,10 @@ import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -26,6 +31,7 @@ final class StatusSurvey<T> {
     private final Transport transport;
     private final Bytes hello;
     private final Function<String, T> parse;
+    private final Set<Integer> unasked = ConcurrentHashMap.newKeySet(); // because the transport lacks the method
 
     /**
      * Creates the survey. The handshake in {@code hello} identifies the cluster, so a node of another cluster refuses
@@ -50,6 +56,15 @@ final class StatusSurvey<T> {
                 .thenApply(done -> responses.stream()
                         .flatMap(response -> response.join().stream())
                         .toList());
+    }
+
+    /** {@return the result, in which a member that could not be asked is not said to be unresponsive} */
+    StopSafety explain(StopSafety safety) {
+        Map<Integer, String> unavailable = new TreeMap<>(safety.unavailable());
+        for (int member : unasked) {
+            unavailable.replace(member, "its status is unknown, because this member's transport lacks Transport.ask");
+        }
+        return new StopSafety(safety.members(), unavailable, safety.unsafe());
     }
 
     private CompletableFuture<Optional<T>> request(int member, String address) {
@@ -89,6 +104,9 @@ final class StatusSurvey<T> {
         @Override
         public void failed(String why) {
             LOG.debug("member {} did not report its status: {}", member, why);
+            if (PortCheck.isAskMissing(why)) {
+                unasked.add(member);
+            }
             status.complete(Optional.empty());
         }
     }

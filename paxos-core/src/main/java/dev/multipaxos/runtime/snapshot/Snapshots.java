@@ -337,7 +337,8 @@ public final class Snapshots implements Deadlines.Task {
      * @return false if such a part of the journal has to stay
      */
     private boolean retireOldKeys(boolean evenIfUnverified) {
-        if (encryption.get().isRotationFinished()) {
+        EncryptionStatus status = encryption.get();
+        if (status.unencryptedFiles() <= 0 && status.oldKeyFiles() <= 0) { // The numbers are negative if unknown.
             return true;
         }
         if (!isPartial && (evenIfUnverified || snapshotVerification.isVerified())) {

@@ -65,12 +65,16 @@ public final class ClusterJoin {
         Bytes stored = settings.storage().foundingRecord();
         if (stored == null) {
             throw new IOException(
-                    settings.storage() + " does not report its founding record, which join(…) needs: it must override"
-                            + " DurableStorage.foundingRecord and node");
+                    settings.storage() + " does not report its founding record, which join(…) and cluster(…) need: it"
+                            + " must override DurableStorage.foundingRecord and node");
         }
         try {
             if (stored.length() > 0) {
                 int node = settings.node() == 0 ? settings.storage().node() : settings.node();
+                if (node < 0) {
+                    throw new IOException(settings.storage() + " does not report its node id, and none was given: it"
+                            + " must override DurableStorage.node");
+                }
                 checkName(
                         settings,
                         joinConfig,
@@ -173,7 +177,9 @@ public final class ClusterJoin {
             try {
                 return seedRequests.described.get(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
             } catch (TimeoutException e) {
-                if (System.nanoTime() - deadline >= 0) {
+                if (PortCheck.isAskMissing(seedRequests.errors())) {
+                    throw new IOException("join(…) cannot query its seeds: " + seedRequests.errors());
+                } else if (System.nanoTime() - deadline >= 0) {
                     throw new IOException("no seed returned the member list: " + seedRequests.errors()
                             + ". Specify the addresses of running members; to bootstrap a new cluster, use"
                             + " member(…) instead of join(…)");

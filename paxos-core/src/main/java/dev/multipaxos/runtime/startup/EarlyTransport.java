@@ -2,8 +2,8 @@ package dev.multipaxos.runtime.startup;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Caller;
+import dev.multipaxos.spi.ForwardingTransport;
 import dev.multipaxos.spi.Transport;
-import dev.multipaxos.util.ForwardingTransport;
 import dev.multipaxos.wire.RefusalTexts;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;

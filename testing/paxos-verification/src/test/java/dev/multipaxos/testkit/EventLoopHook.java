@@ -1,9 +1,9 @@
 package dev.multipaxos.testkit;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.ForwardingTransport;
 import dev.multipaxos.spi.Transport;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
+import java.io.IOException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -20,21 +20,18 @@ final class EventLoopHook {
 
     /** {@return the transport to pass to the node} */
     Transport transport() {
-        return (Transport) Proxy.newProxyInstance(
-                Transport.class.getClassLoader(), new Class<?>[] {Transport.class}, (proxy, method, arguments) -> {
-                    if (method.getName().equals("closeClient")) {
-                        hook.run();
-                        return null;
-                    }
-                    if (method.getName().equals("start")) {
-                        receiver = (Transport.Receiver) arguments[2];
-                    }
-                    try {
-                        return method.invoke(delegate, arguments);
-                    } catch (InvocationTargetException e) {
-                        throw Objects.requireNonNull(e.getCause());
-                    }
-                });
+        return new ForwardingTransport(delegate) {
+            @Override
+            public int start(String bind, int frameBytesMax, Receiver node) throws IOException {
+                receiver = node;
+                return super.start(bind, frameBytesMax, node);
+            }
+
+            @Override
+            public void closeClient(long connection) {
+                hook.run();
+            }
+        };
     }
 
     /**

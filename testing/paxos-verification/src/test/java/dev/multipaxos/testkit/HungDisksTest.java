@@ -24,9 +24,9 @@ import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.monitoring.HealthLog;
 import dev.multipaxos.runtime.node.NodeRuntime;
 import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.ForwardingStorage;
+import dev.multipaxos.spi.StorageException;
 import java.lang.ref.WeakReference;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,24 +69,21 @@ class HungDisksTest {
 
         /** {@return a view of the storage to which both the event loop and the journal thread can write} */
         DurableStorage storage() {
-            return (DurableStorage) Proxy.newProxyInstance(
-                    DurableStorage.class.getClassLoader(),
-                    new Class<?>[] {DurableStorage.class},
-                    (proxy, method, arguments) -> {
-                        if (method.getName().equals("takesTwoThreads")) {
-                            return true;
-                        }
-                        boolean onLoop = Thread.currentThread().getName().endsWith("-loop");
-                        if (method.getName().equals("sync") && onLoop && isDue && !hasHung) {
-                            disk.hold();
-                            hasHung = true;
-                        }
-                        try {
-                            return method.invoke(disk, arguments);
-                        } catch (InvocationTargetException e) {
-                            throw e.getCause();
-                        }
-                    });
+            return new ForwardingStorage(disk) {
+                @Override
+                public boolean takesTwoThreads() {
+                    return true;
+                }
+
+                @Override
+                public void sync() throws StorageException {
+                    if (Thread.currentThread().getName().endsWith("-loop") && isDue && !hasHung) {
+                        disk.hold();
+                        hasHung = true;
+                    }
+                    super.sync();
+                }
+            };
         }
 
         /** Proposes until the event loop hangs and a request has timed out. The first request usually suffices. */

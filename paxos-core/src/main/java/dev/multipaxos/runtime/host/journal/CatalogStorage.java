@@ -2,9 +2,9 @@ package dev.multipaxos.runtime.host.journal;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.ForwardingStorage;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.util.ForwardingStorage;
 
 /**
  * The host's storage, as it is presented to the node that runs the catalog. The storage's identity, trimming and

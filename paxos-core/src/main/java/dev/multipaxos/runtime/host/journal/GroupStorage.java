@@ -7,6 +7,7 @@ import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.util.OneLineLog;
@@ -527,6 +528,17 @@ public final class GroupStorage implements DurableStorage {
     @Override
     public DiskSpace space() {
         return journal.space();
+    }
+
+    @Override
+    public boolean readsPastCache() {
+        return journal.storage().readsPastCache();
+    }
+
+    /** Reports no keys, because the catalog reports and rotates them for the whole host. */
+    @Override
+    public EncryptionStatus encryption() {
+        return EncryptionStatus.NONE;
     }
 
     /** Detaches the stopped node. The group's data is retained. */

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.ForwardingStorage;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.testkit.MemoryStorage;
-import dev.multipaxos.util.ForwardingStorage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.ForwardingStorage;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.testkit.MemoryStorage;
-import dev.multipaxos.util.ForwardingStorage;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Function;

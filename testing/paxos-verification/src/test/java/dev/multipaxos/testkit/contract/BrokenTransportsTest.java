@@ -3,15 +3,12 @@ package dev.multipaxos.testkit.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.ForwardingTransport;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.testkit.LocalNetwork;
-import dev.multipaxos.util.ForwardingTransport;
-import dev.multipaxos.util.IsolatedTransport;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -400,26 +397,6 @@ class BrokenTransportsTest {
     void a_transport_that_completes_a_request_twice_is_caught() {
         assertThat(Contract.failureOf(AnswersTwice.class, "a_request_to_an_unknown_node_receives_a_response"))
                 .contains("ask: exactly one method of the Answer is called");
-    }
-
-    @Test
-    void a_transport_that_does_not_implement_ask_fails_the_request_with_an_explanation() {
-        List<String> outcomes = new ArrayList<>();
-        new IsolatedTransport().ask("local:2", Bytes.EMPTY, Bytes.EMPTY, new Transport.Answer() {
-            @Override
-            public void answered(Bytes frame) {
-                outcomes.add("an answer");
-            }
-
-            @Override
-            public void failed(String why) {
-                outcomes.add(why);
-            }
-        });
-        assertThat(outcomes)
-                .containsExactly("cannot send a request to local:2: " + IsolatedTransport.class.getName()
-                        + " does not support requests to an address with an unknown node id;"
-                        + " it must override Transport.ask");
     }
 
     @Test

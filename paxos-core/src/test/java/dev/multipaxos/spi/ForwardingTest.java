@@ -1,10 +1,8 @@
-package dev.multipaxos.util;
+package dev.multipaxos.spi;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.spi.DurableStorage;
-import dev.multipaxos.spi.Transport;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;

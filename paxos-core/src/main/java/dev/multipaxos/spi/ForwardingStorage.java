@@ -1,21 +1,24 @@
-package dev.multipaxos.util;
+package dev.multipaxos.spi;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.spi.DiskSpace;
-import dev.multipaxos.spi.DurableStorage;
-import dev.multipaxos.spi.EncryptionStatus;
-import dev.multipaxos.spi.SnapshotStore;
-import dev.multipaxos.spi.StorageException;
 import java.io.Closeable;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Forwards every call to another storage. Subclasses override the calls that they observe or change. */
+/**
+ * Forwards every call to another storage. Extend this class to wrap a storage, and override the calls that you observe
+ * or change. A wrapper that implements {@link DurableStorage} directly hides each optional method that it does not
+ * forward, including those that later versions add.
+ *
+ * <p>No method calls another method of this object. For example, {@link #trimGroups} does not call {@link #trim}.
+ */
 public class ForwardingStorage implements DurableStorage {
     private final DurableStorage delegate;
 
+    /** Wraps a storage, which {@link #close} closes. */
     public ForwardingStorage(DurableStorage delegate) {
-        this.delegate = delegate;
+        this.delegate = Objects.requireNonNull(delegate, "delegate");
     }
 
     @Override
@@ -64,9 +67,17 @@ public class ForwardingStorage implements DurableStorage {
     }
 
     @Override
-    public void append(int group, int kind, long slotFrom, long slotTo, long round, int node, Bytes head, Bytes body)
+    public void append(
+            int group,
+            int kind,
+            long slotFrom,
+            long slotTo,
+            long promisedRound,
+            int promisedNode,
+            Bytes head,
+            Bytes body)
             throws StorageException {
-        delegate.append(group, kind, slotFrom, slotTo, round, node, head, body);
+        delegate.append(group, kind, slotFrom, slotTo, promisedRound, promisedNode, head, body);
     }
 
     @Override

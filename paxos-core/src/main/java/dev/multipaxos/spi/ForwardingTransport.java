@@ -1,18 +1,23 @@
-package dev.multipaxos.util;
+package dev.multipaxos.spi;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.spi.CertificateStatus;
-import dev.multipaxos.spi.ClientConnections;
-import dev.multipaxos.spi.Transport;
 import java.io.IOException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Forwards every call to another transport. Subclasses override the calls that they observe or change. */
+/**
+ * Forwards every call to another transport. Extend this class to wrap a transport, and override the calls that you
+ * observe or change. A wrapper that implements {@link Transport} directly hides each optional method that it does not
+ * forward, including those that later versions add.
+ *
+ * <p>No method calls another method of this object. For example, {@link #sendBulk} does not call {@link #send}.
+ */
 public class ForwardingTransport implements Transport {
     private final Transport delegate;
 
+    /** Wraps a transport, which {@link #close} closes. */
     public ForwardingTransport(Transport delegate) {
-        this.delegate = delegate;
+        this.delegate = Objects.requireNonNull(delegate, "delegate");
     }
 
     @Override

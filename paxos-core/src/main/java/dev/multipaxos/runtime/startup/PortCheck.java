@@ -1,0 +1,74 @@
+package dev.multipaxos.runtime.startup;
+
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.util.OneLineLog;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Finds the optional methods that a member's storage and transport lack, among those that every member needs after a
+ * failure. It recognizes each default method by its result, which also works through wrappers and proxies (decision
+ * 107). Used for one start, by the thread that starts the member.
+ */
+public final class PortCheck {
+    private final List<String> gaps = new ArrayList<>();
+    private volatile boolean lacksAsk;
+
+    /** Checks the methods that may be called only before the storage is opened. */
+    public void beforeOpen(DurableStorage storage) {
+        try {
+            if (storage.foundingRecord() == null) {
+                gaps.add("the storage lacks DurableStorage.foundingRecord, so it cannot be used to replace a member,"
+                        + " restore a backup or recover the cluster");
+            } else if (storage.node() < 0) {
+                gaps.add("the storage lacks DurableStorage.node, so it cannot be used to recover the cluster, or to"
+                        + " restart a member that was not given its id");
+            }
+        } catch (StorageException | RuntimeException e) {
+            // Neither default throws. If the storage is at fault, opening it reports that.
+            OneLineLog.of(PortCheck.class).debug("{} did not report its owner", storage, e);
+        }
+    }
+
+    /**
+     * Checks the other methods, once the journal is replayed and the transport is started.
+     *
+     * @return a description of each missing method and its consequence
+     */
+    public List<String> finish(DurableStorage storage, Transport transport) {
+        if (storage.space().reason().endsWith("DurableStorage.space")) {
+            gaps.add("the storage lacks DurableStorage.space, so a full disk stops the member without a warning");
+        }
+        probeAsk(transport);
+        if (lacksAsk) {
+            gaps.add("the transport lacks Transport.ask, so it cannot be used to replace a member or to check whether"
+                    + " a member is safe to stop");
+        }
+        return gaps;
+    }
+
+    /** Sends nothing: an implementation rejects the empty address, and the default fails before it returns. */
+    private void probeAsk(Transport transport) {
+        try {
+            transport.ask("", Bytes.EMPTY, Bytes.EMPTY, new Transport.Answer() {
+                @Override
+                public void answered(Bytes frame) {}
+
+                @Override
+                public void failed(String why) {
+                    lacksAsk = isAskMissing(why);
+                }
+            });
+        } catch (RuntimeException expected) {
+            // The transport implements the method.
+        }
+    }
+
+    /** {@return whether a request has failed because the transport does not override {@link Transport#ask}} */
+    public static boolean isAskMissing(String failure) {
+        return failure.endsWith("it must override Transport.ask");
+    }
+}
