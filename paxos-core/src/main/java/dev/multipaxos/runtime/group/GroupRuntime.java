@@ -60,6 +60,7 @@ import dev.multipaxos.wire.WireException;
 import dev.multipaxos.work.WorkProblems;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -74,7 +75,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -525,16 +525,11 @@ public final class GroupRuntime<C, R> {
                         && executed <= assembly.leadership().chosenAtElection());
     }
 
-    /** Sets what the storage and the transport cannot do, for the health. */
-    public void reportPortGaps(List<String> gaps) {
-        portGaps = List.copyOf(gaps);
-    }
-
-    private List<String> portGaps() {
-        String ofJournal = assembly.storage().writer().portGap();
-        return ofJournal.isEmpty()
-                ? portGaps
-                : Stream.concat(portGaps.stream(), Stream.of(ofJournal)).toList();
+    /** Adds to what the storage and the transport cannot do, for the health. Calls must not overlap. */
+    public void addPortGaps(List<String> gaps) {
+        List<String> all = new ArrayList<>(portGaps);
+        all.addAll(gaps);
+        portGaps = List.copyOf(all);
     }
 
     /** {@return the node's current status} */
@@ -550,7 +545,7 @@ public final class GroupRuntime<C, R> {
         SlowdownDetector.View slow = runsAsNode ? assembly.slowdowns().view() : SlowdownDetector.View.NONE;
         boolean lags = why == null && executed < view.knownUpTo();
         NodeStatusBuilder status = NodeStatus.builder();
-        PortGaps.access().set(status, portGaps());
+        PortGaps.access().set(status, portGaps);
         if (stores != null && settings.stateMachine() instanceof StoreReporter reporter) {
             stores.addTo(status, List.of(List.of(reporter)));
         }

@@ -7,8 +7,6 @@ import dev.multipaxos.core.Record;
 import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.runtime.loop.NodeLog;
-import dev.multipaxos.runtime.monitoring.PortGaps;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
@@ -71,7 +69,7 @@ public final class JournalWriter {
     private volatile long durablyChosenUpTo;
     private volatile Record.@Nullable Installed installed; // The last such record that is durable.
     private volatile long trimmedUpTo;
-    private volatile String portGap = "";
+    private volatile @Nullable Runnable onRequirementDropped;
     private LongSupplier retainedFrom = () -> Long.MAX_VALUE;
     private @Nullable LoopEvent<JournalEvents> afterBackfill; // sent after the next sync
 
@@ -240,18 +238,17 @@ public final class JournalWriter {
         Bytes few = requirement.encode();
         if (!storage.required().equals(few)) {
             storage.require(few);
-            // Only a write shows whether the storage keeps these bytes. Each start writes the feature levels.
-            if (portGap.isEmpty() && few.length() > 0 && storage.required().length() == 0) {
-                portGap = "the storage lacks DurableStorage.require or required, so a restart forgets if the cluster"
-                        + " has refused it as an old or diverged copy";
-                NodeLog.of(JournalWriter.class).warn("{}: {}. {}", storage, portGap, PortGaps.ADVICE);
+            Runnable report = onRequirementDropped;
+            if (report != null && few.length() > 0 && storage.required().length() == 0) {
+                onRequirementDropped = null;
+                report.run();
             }
         }
     }
 
-    /** {@return what the storage has turned out to be unable to do; empty if nothing} */
-    public String portGap() {
-        return portGap;
+    /** Runs the action once, on the writing thread, if the storage turns out not to keep its requirements. */
+    public void onRequirementDropped(Runnable report) {
+        onRequirementDropped = report;
     }
 
     /**

@@ -148,9 +148,14 @@ public final class NodeRuntime<C, R> {
      * @param kind "node" or "host"
      */
     public void reportPortGaps(String kind, PortCheck check) {
-        List<String> gaps = check.finish(settings.storage(), settings.transport());
+        report(kind, check.finish(settings.storage(), settings.transport()));
+        // Only a write reveals this method's default. Each start writes the feature levels.
+        assembly.storage().writer().onRequirementDropped(() -> report(kind, List.of(PortCheck.NO_REQUIRE)));
+    }
+
+    private void report(String kind, List<String> gaps) {
         if (!gaps.isEmpty()) {
-            group.reportPortGaps(gaps);
+            group.addPortGaps(gaps);
             LOG.warn("{} {}: {}. {}", kind, settings.node(), String.join("; ", gaps), PortGaps.ADVICE);
         }
     }

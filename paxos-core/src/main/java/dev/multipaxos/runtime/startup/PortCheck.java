@@ -14,6 +14,10 @@ import java.util.List;
  * 107). Used for one start, by the thread that starts the member.
  */
 public final class PortCheck {
+    /** The description of a storage that does not keep what it is given by {@link DurableStorage#require}. */
+    public static final String NO_REQUIRE = "the storage lacks DurableStorage.require or required, so a restart forgets"
+            + " if the cluster has refused it as an old or diverged copy";
+
     private final List<String> gaps = new ArrayList<>();
     private volatile boolean lacksAsk;
 

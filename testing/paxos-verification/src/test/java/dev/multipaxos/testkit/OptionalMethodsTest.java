@@ -16,6 +16,7 @@ import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.fixtures.Warnings;
 import dev.multipaxos.operator.Restoration;
+import dev.multipaxos.runtime.monitoring.PortGaps;
 import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.ForwardingStorage;
@@ -40,11 +41,13 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs members on storages and transports that inherit default methods. No call may then report something false. */
 @Timeout(120)
+@Isolated("counts the log lines of node 1")
 class OptionalMethodsTest {
     private static final String ALL = ".*";
     private static final Membership ALONE = Membership.of("1=local:1");
@@ -158,13 +161,17 @@ class OptionalMethodsTest {
                 assertThat(warning(node.status().health())).isEmpty();
             }
         }
-        try (PaxosHost host = PaxosHost.builder()
-                .member(1, ALONE)
-                .storage(FileStorage.at(directory).withSegmentBytes(2 << 20))
-                .transport(new LocalNetwork(1).transport(1))
-                .types(Hosts.COUNTER)
-                .start()) {
+        try (Warnings warnings = new Warnings();
+                PaxosHost host = PaxosHost.builder()
+                        .member(1, ALONE)
+                        .storage(FileStorage.at(directory).withSegmentBytes(2 << 20))
+                        .transport(new LocalNetwork(1).transport(1))
+                        .types(Hosts.COUNTER)
+                        .start()) {
+            host.create(Hosts.COUNTER, "a").join().propose(1L).join();
+
             assertThat(warning(host.status().health())).isEmpty();
+            assertThat(warnings.lines()).noneMatch(line -> line.contains(PortGaps.ADVICE));
         }
     }
 
