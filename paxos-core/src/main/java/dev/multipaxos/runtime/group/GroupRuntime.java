@@ -44,6 +44,7 @@ import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.monitoring.Meters;
+import dev.multipaxos.runtime.monitoring.PortGaps;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.PeerGate;
 import dev.multipaxos.runtime.peer.PeerNetwork;
@@ -59,6 +60,7 @@ import dev.multipaxos.wire.WireException;
 import dev.multipaxos.work.WorkProblems;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -105,6 +107,7 @@ public final class GroupRuntime<C, R> {
     private final RequestBudget requestBudget;
     private final AtomicLong changes = new AtomicLong(); // the number of membership changes requested so far
     private final AtomicReference<@Nullable StopReason> ending = new AtomicReference<>();
+    private volatile List<String> portGaps = List.of(); // stays empty for a hosted group; the catalog has the host's
     private @Nullable Set<Consumer<PaxosException>> stopListeners; // guarded by this; allocated on first use
 
     GroupRuntime(
@@ -522,6 +525,13 @@ public final class GroupRuntime<C, R> {
                         && executed <= assembly.leadership().chosenAtElection());
     }
 
+    /** Adds to what the storage and the transport cannot do, for the health. Calls must not overlap. */
+    public void addPortGaps(List<String> gaps) {
+        List<String> all = new ArrayList<>(portGaps);
+        all.addAll(gaps);
+        portGaps = List.copyOf(all);
+    }
+
     /** {@return the node's current status} */
     public NodeStatus status() {
         Leadership.View view = assembly.leadership().view();
@@ -535,6 +545,7 @@ public final class GroupRuntime<C, R> {
         SlowdownDetector.View slow = runsAsNode ? assembly.slowdowns().view() : SlowdownDetector.View.NONE;
         boolean lags = why == null && executed < view.knownUpTo();
         NodeStatusBuilder status = NodeStatus.builder();
+        PortGaps.access().set(status, portGaps);
         if (stores != null && settings.stateMachine() instanceof StoreReporter reporter) {
             stores.addTo(status, List.of(List.of(reporter)));
         }

@@ -69,6 +69,7 @@ public final class JournalWriter {
     private volatile long durablyChosenUpTo;
     private volatile Record.@Nullable Installed installed; // The last such record that is durable.
     private volatile long trimmedUpTo;
+    private volatile @Nullable Runnable onRequirementDropped;
     private LongSupplier retainedFrom = () -> Long.MAX_VALUE;
     private @Nullable LoopEvent<JournalEvents> afterBackfill; // sent after the next sync
 
@@ -237,7 +238,17 @@ public final class JournalWriter {
         Bytes few = requirement.encode();
         if (!storage.required().equals(few)) {
             storage.require(few);
+            Runnable report = onRequirementDropped;
+            if (report != null && few.length() > 0 && storage.required().length() == 0) {
+                onRequirementDropped = null;
+                report.run();
+            }
         }
+    }
+
+    /** Runs the action once, on the writing thread, if the storage turns out not to keep its requirements. */
+    public void onRequirementDropped(Runnable report) {
+        onRequirementDropped = report;
     }
 
     /**
