@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The meeting room example of {@code docs/guide/state-machines.md}. A room is released when its booking expires or when
+ * The meeting room example of {@code docs/guide/timers.md}. A room is released when its booking expires or when
  * the session that booked it ends.
  */
 final class Rooms implements StateMachine<Rooms.Book, Rooms.Answer> {

@@ -23,7 +23,7 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests the meeting room example of {@code docs/guide/state-machines.md}. */
+/** Tests the meeting room example of {@code docs/guide/timers.md}. */
 @Tag("slow")
 class RoomsTest {
 
