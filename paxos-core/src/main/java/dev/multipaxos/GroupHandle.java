@@ -39,8 +39,9 @@ public interface GroupHandle<C, R> {
      * @param command the command, which must not be modified until the call completes
      * @param deadline the timeout of the call
      * @return the result. The future fails with a {@link PaxosException}, whose {@link
-     *     PaxosException#mayHaveBeenApplied} states whether the command may have been executed. It fails immediately
-     *     with {@link PaxosException.Overloaded} if too many calls are pending
+     *     PaxosException#mayHaveBeenApplied} states whether the command may have been executed. It fails with {@link
+     *     PaxosException.Overloaded} immediately if too many calls are pending, and later if the command is refused
+     *     while it waits in a queue
      * @throws IllegalArgumentException if the encoded command is larger than the {@code valueBytes} of the member's
      *     {@link Limits} or of the client's builder, or the deadline is not positive
      */

@@ -106,8 +106,9 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
      * {@link OrderedStateMachine}.
      *
      * @param deadline the timeout of the call
-     * @return the result, once this node has applied the command. The future fails immediately with {@link
-     *     PaxosException.Overloaded} or {@link PaxosException.DiskFull}, or later with {@link
+     * @return the result, once this node has applied the command. The future fails with {@link
+     *     PaxosException.Overloaded} immediately if too many calls are pending, and later if the command is refused
+     *     while it waits in a queue. It can also fail with {@link PaxosException.DiskFull}, {@link
      *     PaxosException.Unavailable}, {@link PaxosException.OutcomeUnknown}, {@link PaxosException.NotExecuted},
      *     {@link PaxosException.SessionExpired} or {@link PaxosException.NodeStopped}
      * @throws IllegalArgumentException if the encoded command is larger than {@link Limits#valueBytes}, or the deadline

@@ -52,7 +52,8 @@ import org.jspecify.annotations.Nullable;
  * executed:
  *
  * <ul>
- *   <li>{@link PaxosException.Overloaded}, immediately, if the call exceeds a limit on pending calls;
+ *   <li>{@link PaxosException.Overloaded}, immediately if the call exceeds a limit on pending calls, and later if the
+ *       command is refused while it waits in a queue;
  *   <li>{@link PaxosException.Unavailable} if the command was never sent;
  *   <li>{@link PaxosException.OutcomeUnknown}, at the deadline, if the command was sent;
  *   <li>{@link PaxosException.DiskFull} if no member had disk space for the command before the deadline (a single-node
