@@ -1,10 +1,11 @@
 package dev.multipaxos.wire.stored;
 
-import com.google.protobuf.RuntimeVersion;
 import java.io.IOException;
 
 /** Checks the Protocol Buffers library that the application provides. */
 public final class ProtocolBuffers {
+    /** The generated classes refuse a version that is older than their generator, {@code protoc.version} in the POM. */
+    private static final String OLDEST_VERSION = "4.28.3";
 
     private ProtocolBuffers() {}
 
@@ -19,9 +20,8 @@ public final class ProtocolBuffers {
         } catch (LinkageError e) {
             Throwable why = e.getCause() == null ? e : e.getCause(); // The cause states the version that was found.
             throw new IOException(
-                    "the library needs Protocol Buffers " + RuntimeVersion.OSS_MAJOR + "." + RuntimeVersion.OSS_MINOR
-                            + " or a later " + RuntimeVersion.OSS_MAJOR
-                            + ".x (com.google.protobuf:protobuf-java), but the class path has another version or"
+                    "the library needs Protocol Buffers " + OLDEST_VERSION
+                            + " or a later 4.x (com.google.protobuf:protobuf-java), but the class path has another version or"
                             + " none: " + why,
                     e);
         }

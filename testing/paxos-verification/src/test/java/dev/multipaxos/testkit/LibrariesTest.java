@@ -8,10 +8,13 @@ import dev.multipaxos.PaxosException.StartFailed;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.spi.Transport;
+import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.MalformedURLException;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -63,13 +66,18 @@ class LibrariesTest {
         }
     }
 
+    /** {@return the version that generates the message classes, which is the oldest version that they accept} */
+    private static String protocVersion() throws IOException {
+        return Files.readString(Path.of("..", "..", "pom.xml")).split("</?protoc\\.version>", -1)[1];
+    }
+
     @Test
     void a_library_that_is_missing_is_named_before_the_storage_is_formatted() throws Exception {
         Class<?> protocolBuffers =
                 // The test module cannot import protobuf classes.
                 Class.forName("com.google.protobuf.CodedInputStream");
         assertThat(startWith(Logger.class))
-                .startsWith("node 1 cannot start: the library needs Protocol Buffers 4.")
+                .startsWith("node 1 cannot start: the library needs Protocol Buffers " + protocVersion() + " or ")
                 .contains("com.google.protobuf:protobuf-java");
         assertThat(startWith(protocolBuffers)).startsWith("node 1 cannot start: the library needs SLF4J 2");
     }
