@@ -1,6 +1,7 @@
 /**
  * The replication library: the API for applications ({@link dev.multipaxos}), the interfaces for transport and storage
- * implementations ({@link dev.multipaxos.spi}), and the pure protocol ({@link dev.multipaxos.core}).
+ * implementations ({@link dev.multipaxos.spi}), and the pure protocol for programs with their own event loop, disk and
+ * network ({@link dev.multipaxos.core}).
  */
 @SuppressWarnings("module") // The modules in the qualified exports are compiled after this module.
 module dev.multipaxos {

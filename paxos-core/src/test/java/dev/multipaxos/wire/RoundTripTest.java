@@ -66,7 +66,7 @@ class RoundTripTest {
                         .toList());
     }
 
-    private static Stream<Class<?>> leaves(Class<?> type) {
+    static Stream<Class<?>> leaves(Class<?> type) {
         return type.isSealed()
                 ? Stream.of(type.getPermittedSubclasses()).flatMap(RoundTripTest::leaves)
                 : Stream.of(type);
