@@ -60,6 +60,7 @@ final class ContractNode implements Receiver {
     private boolean closed;
 
     private volatile IntPredicate admits = node -> true;
+    private volatile boolean hasNewHandshake;
     private volatile Bytes declining = Bytes.EMPTY;
     private volatile CountDownLatch stall = new CountDownLatch(0);
 
@@ -79,6 +80,16 @@ final class ContractNode implements Receiver {
 
     static Bytes handshakeFrame(int id) {
         return Bytes.utf8("node " + id);
+    }
+
+    /** Changes this node's handshake, as a real node does whenever its state changes, and returns the new frame. */
+    Bytes changeHandshake() {
+        hasNewHandshake = true;
+        return currentHandshake();
+    }
+
+    private Bytes currentHandshake() {
+        return hasNewHandshake ? Bytes.utf8(handshakeFrame(id).toUtf8() + " with a new state") : handshakeFrame(id);
     }
 
     /** Sets the predicate that decides which nodes are admitted from now on. */
@@ -109,6 +120,14 @@ final class ContractNode implements Receiver {
         if (!becomesTrue(condition, timeout)) {
             fail(rule + ": timed out at node " + id + "; " + last());
         }
+    }
+
+    /** Waits until {@code onBurstEnd} has been called after the last frame of a kind, of which one has arrived. */
+    void awaitBurstEnd(String callback, String kind) {
+        await("onBurstEnd: is called after all available frames have been delivered to " + callback, () -> {
+            List<Event> seen = events(event -> event.what.equals(kind) || event.what.equals(BURST));
+            return seen.get(seen.size() - 1).what.equals(BURST);
+        });
     }
 
     /** Resends until the condition holds, because frames may be lost. */
@@ -197,6 +216,11 @@ final class ContractNode implements Receiver {
         return events(what, who).stream().map(Event::frame).toList();
     }
 
+    /** {@return whether no callback is in progress} */
+    synchronized boolean isIdle() {
+        return inside.isEmpty();
+    }
+
     synchronized void recordViolation(String rule) {
         violations.add(rule);
     }
@@ -240,7 +264,7 @@ final class ContractNode implements Receiver {
     @Override
     public Bytes hello(int node) {
         event(HELLO, node, Bytes.EMPTY);
-        return handshakeFrame(id);
+        return currentHandshake();
     }
 
     @Override
@@ -257,7 +281,7 @@ final class ContractNode implements Receiver {
         if (remote.isEmpty()) {
             recordViolation("onHello: receives the remote address, but it was empty");
         }
-        int node = Integer.parseInt(text.substring(5));
+        int node = Integer.parseInt(text.split(" ", -1)[1]);
         // The decision precedes the event, because a test that sees the event may change whom this node admits.
         boolean isAdmitted = admits.test(node);
         event(expectedPeer == 0 ? HANDSHAKE_RECEIVED : HANDSHAKE_RESPONSE, node, hello);

@@ -21,7 +21,9 @@ import dev.multipaxos.spi.StorageException.Code;
 import dev.multipaxos.testkit.contract.StorageBench.Started;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
@@ -49,6 +51,9 @@ import org.junit.jupiter.api.Timeout;
  * <p>Override {@link StoragePlace#crash} to simulate a power loss and {@link StoragePlace#breakDevice} to simulate a
  * device failure. If you do not override these methods, the tests that need them are reported as aborted. Each failure
  * message begins with the rule of the contract that was violated.
+ *
+ * <p>A missing fsync fails a test only if {@code crash} discards data that the operating system has not yet written to
+ * the device. Unless the tests see evidence of that, one of them is aborted with the message "fsync is not proved".
  */
 @Timeout(120)
 public abstract class DurableStorageContract extends DurableTrimContract {
@@ -365,6 +370,28 @@ public abstract class DurableStorageContract extends DurableTrimContract {
         }
     }
 
+    /**
+     * Reports whether the other crash tests may have proved nothing about fsync. If a crash only ends the process, the
+     * operating system keeps all that was written, and so the same records survive each time.
+     */
+    @Test
+    void fsync_is_tested_by_crashes_that_lose_a_random_part_of_the_unsynced_data() throws Exception {
+        Set<Integer> survivors = new HashSet<>();
+        for (int crash = 0; crash < CRASHES && survivors.size() < 2; crash++) {
+            StoragePlace place = newPlace();
+            Started started = bench.start(place);
+            started.append(sequence(GROUP, 1, 15, 5_000));
+            Started after = bench.crash(started, place);
+            survivors.add(after.replayed().size());
+            after.storage().close();
+        }
+        Assumptions.assumeTrue(
+                survivors.size() > 1,
+                "fsync is not proved: every crash kept the same records, as the end of a process would. A storage"
+                        + " without fsync passes all tests, unless StoragePlace.crash discards the data that the"
+                        + " operating system has not written to the device");
+    }
+
     @Test
     void replayed_records_survive_the_next_crash_and_new_records_follow_them() throws Exception {
         for (int crash = 0; crash < CRASHES; crash++) {
@@ -409,6 +436,19 @@ public abstract class DurableStorageContract extends DurableTrimContract {
                     "durablePosition: never decreases, even across a restart");
             before = started.storage().durablePosition();
         }
+    }
+
+    @Test
+    void the_durable_position_counts_bytes() throws Exception {
+        Started started = bench.start(newPlace());
+        long before = started.storage().durablePosition();
+        started.appendAndSync(sequence(GROUP, 1, 10, 10_000));
+
+        long advance = started.storage().durablePosition() - before;
+        assertTrue(
+                advance >= 100_000,
+                "durablePosition: is measured in bytes, which tell the node when to take a snapshot, but 10 records of"
+                        + " 10,000 bytes advanced it by " + advance);
     }
 
     @Test

@@ -115,6 +115,41 @@ public abstract class DurableTrimContract extends DurableReadContract {
     }
 
     @Test
+    void trim_keeps_a_record_whose_last_slot_is_after_the_trim_point() throws Exception {
+        StoragePlace place = newPlace();
+        Started started = bench.start(place);
+        long upTo = last(write(started, GROUP, 1));
+        // The record lies among obsolete records, so that a storage that deletes whole files must decide on it too.
+        StoredRecord spanning = StoredRecord.of(GROUP, upTo, 90).over(upTo, upTo + 1);
+        started.appendAndSync(List.of(spanning));
+        write(started, GROUP, 1);
+        started.storage().trim(GROUP, upTo, 0, 0);
+
+        String rule = "trim: keeps a record whose slotTo is above upTo, whatever its slotFrom is";
+        started = bench.restart(started, place);
+        assertTrue(started.replayed().contains(spanning), rule);
+        assertSame(
+                List.of(spanning),
+                started.read(GROUP, upTo + 1, upTo + 1, Long.MAX_VALUE).found(),
+                rule);
+    }
+
+    @Test
+    void the_durable_position_survives_a_trim_of_all_records_and_a_restart() throws Exception {
+        StoragePlace place = newPlace();
+        Started started = bench.start(place);
+        long upTo = last(write(started, GROUP, 1));
+        long before = started.storage().durablePosition();
+        started.storage().trim(GROUP, upTo, before, 0);
+
+        long after = bench.restart(started, place).storage().durablePosition();
+        assertTrue(
+                after >= before,
+                "durablePosition: never decreases, so it cannot be computed from the records that a trim has left; "
+                        + before + " before the trim, " + after + " after a restart");
+    }
+
+    @Test
     void trim_removes_obsolete_records_and_reads_do_not_find_them() throws Exception {
         StoragePlace place = newPlace();
         Started started = bench.start(place);

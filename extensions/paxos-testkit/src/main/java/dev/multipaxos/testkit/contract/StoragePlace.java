@@ -17,11 +17,13 @@ public interface StoragePlace {
 
     /**
      * Simulates a power loss. The open storage is abandoned without being closed, and any unsynced data may be lost.
+     * The tests can detect a missing fsync only if this method also discards data that the storage has written, but
+     * that the operating system has not yet made durable. Closing the storage or killing a process does not do that.
      *
      * @throws Exception if the fault cannot be injected
      */
     default void crash() throws Exception {
-        Assumptions.abort("this location cannot simulate a power loss");
+        Assumptions.abort("fsync is not proved: this location cannot simulate a power loss");
     }
 
     /**

@@ -85,7 +85,8 @@ public abstract class TransportClientContract {
     }
 
     /**
-     * Returns the timeout for expected events. The default is 20 s. Only a failing test waits that long.
+     * Returns the timeout for expected events. The default is 20 s. Only a failing test waits that long. The
+     * transport's handshake timeout must be shorter than four times this value.
      *
      * @return the timeout
      */
@@ -212,6 +213,14 @@ public abstract class TransportClientContract {
         String rule = "sendToClient: the client receives the concatenation of head and body";
         assertEquals(Bytes.utf8("head, body"), responses.poll(patience().toMillis(), TimeUnit.MILLISECONDS), rule);
         assertEquals(largest, responses.poll(patience().toMillis(), TimeUnit.MILLISECONDS), rule);
+    }
+
+    @Test
+    void the_end_of_a_burst_is_reported_after_a_clients_frames() throws Exception {
+        ContractNode node = started(1);
+        client(node, frame -> {}).send(Bytes.utf8("hello"));
+        connectionOf(node, Bytes.utf8("hello"));
+        node.awaitBurstEnd("onClient", CLIENT);
     }
 
     @Test

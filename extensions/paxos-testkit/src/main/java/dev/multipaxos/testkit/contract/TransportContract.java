@@ -1,7 +1,6 @@
 package dev.multipaxos.testkit.contract;
 
 import static dev.multipaxos.testkit.contract.ContractNode.BULK;
-import static dev.multipaxos.testkit.contract.ContractNode.BURST;
 import static dev.multipaxos.testkit.contract.ContractNode.CLIENT;
 import static dev.multipaxos.testkit.contract.ContractNode.CLIENT_CLOSED;
 import static dev.multipaxos.testkit.contract.ContractNode.CONNECTED;
@@ -16,11 +15,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.abort;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Transport;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -253,6 +258,79 @@ public abstract class TransportContract extends TransportClientContract {
                 "onHello: no other frame is delivered before both sides are admitted");
     }
 
+    @Test
+    void each_connection_sends_a_fresh_handshake() throws Exception {
+        ContractNode one = started(1);
+        ContractNode two = started(2);
+        one.admit(node -> false); // Both handshakes are then exchanged again and again.
+        connect(one, two);
+        one.await("onHello: the connecting side checks the response", () -> one.has(HANDSHAKE_RESPONSE, 2));
+
+        awaitNewHandshake("outbound", one, two, HANDSHAKE_RECEIVED);
+        awaitNewHandshake("inbound", two, one, HANDSHAKE_RESPONSE);
+    }
+
+    private static void awaitNewHandshake(String direction, ContractNode from, ContractNode to, String event) {
+        String rule = "hello: is called for each " + direction + " connection, because its result changes";
+        Bytes changed = from.changeHandshake();
+        // Old handshakes may still be under way, but not this many. The limit only ends a failing test early.
+        int limit = to.count(event, from.id) + 32;
+        to.await(rule, () -> to.frames(event, from.id).contains(changed) || to.count(event, from.id) > limit);
+        assertTrue(to.frames(event, from.id).contains(changed), rule);
+    }
+
+    @Test
+    void a_handshake_without_a_response_times_out() throws Exception {
+        String untested = "the handshake timeout is not tested, because the transport does not ";
+        try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+            assumeTrue(isInUse(silent.getLocalPort()), untested + "listen on a TCP port of the loopback address");
+            ContractNode one = started(1);
+            one.transport.connect(2, address(silent.getLocalPort()));
+            silent.setSoTimeout(Math.toIntExact(patience().toMillis()));
+            try (Socket accepted = silent.accept()) {
+                Duration limit = patience().multipliedBy(4);
+                assertTrue(
+                        givesUp(one, accepted, limit),
+                        "connect: enforces a handshake timeout, but the transport still waits for a silent node after "
+                                + limit.toMillis() + " ms");
+            } catch (SocketTimeoutException e) {
+                abort(untested + "connect to the address that was passed to connect");
+            }
+        }
+    }
+
+    /** Returns whether a transport cannot start on a port. One that can does not use the machine's TCP ports. */
+    private boolean isInUse(int port) throws Exception {
+        try {
+            started(2, port, frameBytesMax());
+            return false;
+        } catch (IOException e) {
+            return true;
+        }
+    }
+
+    /**
+     * Waits until the transport closes the connection. A transport on an RPC library may instead keep the connection
+     * and repeat its handshake. A few handshakes do not show that, because it may open several connections at once.
+     */
+    private static boolean givesUp(ContractNode node, Socket connection, Duration limit) throws IOException {
+        long startNanos = System.nanoTime();
+        connection.setSoTimeout(20);
+        while (node.count(HELLO, 2) <= 4) {
+            try {
+                connection.getInputStream().readAllBytes();
+                return true;
+            } catch (SocketTimeoutException stillOpen) {
+                if (System.nanoTime() - startNanos > limit.toNanos()) {
+                    return false;
+                }
+            } catch (IOException reset) {
+                return true;
+            }
+        }
+        return true;
+    }
+
     // ---- frames
 
     @Test
@@ -335,11 +413,7 @@ public abstract class TransportContract extends TransportClientContract {
         ContractNode two = started(2);
         connectAll(one, two);
         deliver("onPeer: receives a frame from an admitted node", one, two, Bytes.utf8("frame"));
-        two.await("onBurstEnd: is called after all available frames have been delivered", () -> {
-            List<ContractNode.Event> receivedFrames = two.events(
-                    event -> event.what().equals(PEER) || event.what().equals(BURST));
-            return receivedFrames.get(receivedFrames.size() - 1).what().equals(BURST);
-        });
+        two.awaitBurstEnd("onPeer", PEER);
     }
 
     @Test
@@ -426,6 +500,15 @@ public abstract class TransportContract extends TransportClientContract {
                 "a frame arrives intact or not at all, and the receiver may retain it");
         assertEquals(List.of(), two.frames(PEER, 1), "sendBulk: delivers to onBulk and never to onPeer");
         assertEquals(List.of(), one.frames(BULK, 2), "sendBulk: delivers only to the target node");
+    }
+
+    @Test
+    void the_end_of_a_burst_is_reported_after_its_bulk_frames() throws Exception {
+        ContractNode one = started(1);
+        ContractNode two = started(2);
+        connectAll(one, two);
+        deliverBulk("onBulk: receives a frame from an admitted node", one, two, Bytes.utf8("frame"));
+        two.awaitBurstEnd("onBulk", BULK);
     }
 
     @Test
@@ -577,6 +660,8 @@ public abstract class TransportContract extends TransportClientContract {
             connect(one, two);
             one.await("connect: starts a new connection after a disconnect", () -> one.count(CONNECTED, 2) == times);
             deliver("send: reaches a node after disconnect and connect", one, two, Bytes.utf8("hello " + time));
+            // The callbacks of the next connection may overlap with this one's, which the node would report.
+            two.await("onPeer: returns", two::isIdle);
             one.transport.send(2, Bytes.EMPTY, Bytes.utf8("queued " + time));
             one.transport.disconnect(2);
             one.transport.flush();
@@ -633,6 +718,16 @@ public abstract class TransportContract extends TransportClientContract {
                 two.frames(HANDSHAKE_RECEIVED, 0).get(0),
                 "ask: sends the given handshake");
         assertFalse(one.has(CONNECTED, 2), "ask: does not establish a peer connection");
+    }
+
+    @Test
+    void the_end_of_a_burst_is_reported_after_a_request() throws Exception {
+        assumeCanAsk();
+        ContractNode one = started(1);
+        ContractNode two = started(2);
+        one.sendRequest(address(two.port()), Bytes.utf8("request"));
+        connectionOf(two, Bytes.utf8("request"));
+        two.awaitBurstEnd("onClient", CLIENT);
     }
 
     @Test

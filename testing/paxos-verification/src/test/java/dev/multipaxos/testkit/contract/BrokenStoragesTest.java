@@ -9,6 +9,9 @@ import dev.multipaxos.testkit.MemoryStorage;
 import dev.multipaxos.util.ForwardingStorage;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
@@ -199,6 +202,104 @@ class BrokenStoragesTest {
         }
     }
 
+    static class CountsRecords extends Broken {
+        CountsRecords() {
+            super(disk -> new ForwardingStorage(disk) {
+                @Override
+                public long durablePosition() {
+                    return records(disk).size();
+                }
+            });
+        }
+    }
+
+    /** Reports the end of its last record, like {@code SELECT max(position)}, which is wrong only without records. */
+    static class RecomputesThePosition extends Broken {
+        RecomputesThePosition() {
+            super(disk -> new ForwardingStorage(disk) {
+                @Override
+                public long durablePosition() {
+                    return records(disk).isEmpty() ? 0 : super.durablePosition();
+                }
+            });
+        }
+    }
+
+    /** Hides each record whose first slot has been trimmed. */
+    static class TrimsBySlotFrom extends Broken {
+        TrimsBySlotFrom() {
+            super(disk -> new ForwardingStorage(disk) {
+                @Override
+                public void replay(RecordVisitor visitor) throws StorageException {
+                    super.replay((group, kind, from, to, body) -> {
+                        if (from == to || from > trimmedUpTo(group)) {
+                            visitor.record(group, kind, from, to, body);
+                        }
+                    });
+                }
+            });
+        }
+    }
+
+    private static List<StoredRecord> records(MemoryStorage disk) {
+        try {
+            return StorageBench.replay(disk);
+        } catch (StorageException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    /** Runs the contract on a storage without fsync. Its unsynced records stand for the operating system's cache. */
+    abstract static class WithoutFsync extends DurableStorageContract {
+        private final BooleanSupplier cacheSurvives;
+
+        WithoutFsync(BooleanSupplier cacheSurvives) {
+            this.cacheSurvives = cacheSurvives;
+        }
+
+        @Override
+        protected StoragePlace newPlace() {
+            return new StoragePlace() {
+                private MemoryStorage disk = new MemoryStorage();
+
+                @Override
+                public DurableStorage storage() {
+                    return new ForwardingStorage(disk) {
+                        @Override
+                        public void sync() {}
+                    };
+                }
+
+                @Override
+                public void crash() throws StorageException {
+                    if (cacheSurvives.getAsBoolean()) {
+                        disk.sync();
+                    }
+                    disk = disk.crash();
+                }
+            };
+        }
+    }
+
+    static class WithoutFsyncWhenTheProcessEnds extends WithoutFsync {
+        WithoutFsyncWhenTheProcessEnds() {
+            super(() -> true);
+        }
+    }
+
+    static class WithoutFsyncWhenThePowerFails extends WithoutFsync {
+        WithoutFsyncWhenThePowerFails() {
+            super(new SplittableRandom(1)::nextBoolean);
+        }
+    }
+
+    static class WithoutCrashes extends DurableStorageContract {
+        @Override
+        protected StoragePlace newPlace() {
+            return MemoryStorage::new;
+        }
+    }
+
     @Test
     void the_unmodified_storage_passes_the_contract() {
         assertThat(Contract.failuresOf(NotBroken.class)).isEmpty();
@@ -241,6 +342,48 @@ class BrokenStoragesTest {
     void a_storage_that_reads_the_newest_record_first_is_caught() {
         assertThat(Contract.failuresOf(ReadsTheWrongWay.class))
                 .containsKey("the_latest_record_of_a_slot_is_visited_last");
+    }
+
+    @Test
+    void a_storage_that_counts_its_position_in_records_is_caught() {
+        assertThat(Contract.failureOf(CountsRecords.class, "the_durable_position_counts_bytes"))
+                .startsWith("durablePosition: is measured in bytes");
+    }
+
+    @Test
+    void a_storage_that_recomputes_its_position_from_its_records_is_caught() {
+        assertThat(Contract.failureOf(
+                        RecomputesThePosition.class,
+                        "the_durable_position_survives_a_trim_of_all_records_and_a_restart"))
+                .startsWith("durablePosition: never decreases, so it cannot be computed from the records");
+    }
+
+    @Test
+    void a_storage_that_trims_by_the_first_slot_of_a_record_is_caught() {
+        assertThat(Contract.failureOf(
+                        TrimsBySlotFrom.class, "trim_keeps_a_record_whose_last_slot_is_after_the_trim_point"))
+                .startsWith("trim: keeps a record whose slotTo is above upTo");
+    }
+
+    private static final String CRASH = "a_crash_keeps_synced_records_and_loses_only_a_suffix";
+    private static final String FSYNC = "fsync_is_tested_by_crashes_that_lose_a_random_part_of_the_unsynced_data";
+
+    @Test
+    void a_storage_without_fsync_is_caught_if_a_crash_loses_the_cache() {
+        assertThat(Contract.failureOf(WithoutFsyncWhenThePowerFails.class, CRASH))
+                .startsWith("sync: makes all appended records durable");
+        assertThat(Contract.abortOf(WithoutFsyncWhenThePowerFails.class, FSYNC)).isEmpty();
+    }
+
+    @Test
+    void the_report_says_that_fsync_is_not_proved_if_no_crash_loses_the_cache() {
+        assertThat(Contract.abortOf(WithoutFsyncWhenTheProcessEnds.class, CRASH))
+                .as("the crash test passes")
+                .isEmpty();
+        assertThat(Contract.abortOf(WithoutFsyncWhenTheProcessEnds.class, FSYNC).orElseThrow())
+                .contains("fsync is not proved: every crash kept the same records");
+        assertThat(Contract.abortOf(WithoutCrashes.class, FSYNC).orElseThrow())
+                .contains("fsync is not proved: this location cannot simulate a power loss");
     }
 
     @Test

@@ -8,6 +8,10 @@ import dev.multipaxos.testkit.LocalNetwork;
 import dev.multipaxos.util.ForwardingTransport;
 import dev.multipaxos.util.IsolatedTransport;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,6 +20,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.BiFunction;
+import java.util.function.IntPredicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -322,6 +327,115 @@ class BrokenTransportsTest {
         }
     }
 
+    /** Creates the hello for certain connections only once. */
+    abstract static class CachesTheHello extends Broken {
+        CachesTheHello(IntPredicate isCached) {
+            super((id, under) -> new ForwardingTransport(under) {
+                private final Map<Integer, Bytes> cache = new ConcurrentHashMap<>();
+
+                @Override
+                public int start(String bind, int frameBytesMax, Receiver receiver) throws IOException {
+                    return super.start(bind, frameBytesMax, new PassingReceiver(receiver) {
+                        @Override
+                        public Bytes hello(int dialled) {
+                            return isCached.test(dialled)
+                                    ? cache.computeIfAbsent(dialled, node::hello)
+                                    : node.hello(dialled);
+                        }
+                    });
+                }
+            });
+        }
+    }
+
+    static class CachesTheOutboundHello extends CachesTheHello {
+        CachesTheOutboundHello() {
+            super(dialled -> dialled != 0);
+        }
+    }
+
+    static class CachesTheInboundHello extends CachesTheHello {
+        CachesTheInboundHello() {
+            super(dialled -> dialled == 0);
+        }
+    }
+
+    /** Has only what the test of the timeout uses: it binds its port, and keeps each outbound connection open. */
+    static class HasNoHandshakeTimeout extends Broken {
+        HasNoHandshakeTimeout() {
+            super((id, under) -> new ForwardingTransport(under) {
+                private final List<Socket> sockets = new ArrayList<>();
+
+                @Override
+                public int start(String bind, int frameBytesMax, Receiver receiver) throws IOException {
+                    new ServerSocket(port(bind), 1, InetAddress.getLoopbackAddress()).close();
+                    return super.start(bind, frameBytesMax, receiver);
+                }
+
+                @Override
+                public void connect(int node, String address) {
+                    try {
+                        sockets.add(new Socket(InetAddress.getLoopbackAddress(), port(address)));
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                }
+
+                @Override
+                public void close() {
+                    super.close();
+                    try {
+                        for (Socket socket : sockets) {
+                            socket.close();
+                        }
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                }
+            });
+        }
+
+        private static int port(String address) {
+            return Integer.parseInt(address.substring(address.indexOf(':') + 1));
+        }
+
+        @Override
+        protected Duration patience() {
+            return Duration.ofMillis(50); // connect has opened the connection before the contract waits for it
+        }
+    }
+
+    /** Reports the end of a burst only after ordinary frames of a peer. */
+    static class EndsOnlyBurstsOfPeers extends Broken {
+        EndsOnlyBurstsOfPeers() {
+            super((id, under) -> new ForwardingTransport(under) {
+                @Override
+                public int start(String bind, int frameBytesMax, Receiver receiver) throws IOException {
+                    return super.start(bind, frameBytesMax, new PassingReceiver(receiver) {
+                        @Override
+                        public void onPeer(int from, Bytes frame) {
+                            node.onPeer(from, frame);
+                            node.onBurstEnd();
+                        }
+
+                        @Override
+                        public void onBurstEnd() {}
+                    });
+                }
+            });
+        }
+
+        @Override
+        protected boolean canAsk() {
+            return true;
+        }
+
+        @Override
+        protected Duration patience() {
+            return Duration.ofSeconds(4); // the contract waits this long for the end of the burst
+        }
+    }
+
     @AfterEach
     void release_the_leaked_threads() {
         leaked.countDown();
@@ -329,6 +443,7 @@ class BrokenTransportsTest {
     }
 
     private static final String ORDER = "frames_arrive_in_order_at_their_target_node";
+    private static final String TIMEOUT = "a_handshake_without_a_response_times_out";
 
     @Test
     void the_unmodified_transport_passes_the_contract() {
@@ -394,6 +509,42 @@ class BrokenTransportsTest {
     void a_transport_that_ignores_a_disconnect_is_caught() {
         assertThat(Contract.failureOf(IgnoresDisconnect.class, "connect_after_disconnect_starts_a_new_connection"))
                 .startsWith("connect: starts a new connection after a disconnect");
+    }
+
+    @Test
+    void a_transport_that_caches_the_hello_is_caught() {
+        String test = "each_connection_sends_a_fresh_handshake";
+        assertThat(Contract.failureOf(CachesTheOutboundHello.class, test))
+                .startsWith("hello: is called for each outbound connection");
+        assertThat(Contract.failureOf(CachesTheInboundHello.class, test))
+                .startsWith("hello: is called for each inbound connection");
+    }
+
+    @Test
+    void a_transport_without_a_handshake_timeout_is_caught() {
+        assertThat(Contract.failureOf(HasNoHandshakeTimeout.class, TIMEOUT))
+                .startsWith("connect: enforces a handshake timeout");
+    }
+
+    @Test
+    void the_report_says_that_the_handshake_timeout_is_not_tested_for_a_transport_without_tcp() {
+        assertThat(Contract.abortOf(NotBroken.class, TIMEOUT).orElseThrow())
+                .contains("the handshake timeout is not tested");
+    }
+
+    @Test
+    @Tag("slow")
+    void a_transport_that_does_not_end_the_burst_of_a_client_is_caught() {
+        assertThat(Contract.failureOf(EndsOnlyBurstsOfPeers.class, "the_end_of_a_burst_is_reported_after_a_request"))
+                .startsWith("onBurstEnd: is called after all available frames have been delivered to onClient");
+    }
+
+    @Test
+    @Tag("extended")
+    void a_transport_that_does_not_end_a_burst_of_bulk_frames_is_caught() {
+        assertThat(Contract.failureOf(
+                        EndsOnlyBurstsOfPeers.class, "the_end_of_a_burst_is_reported_after_its_bulk_frames"))
+                .startsWith("onBurstEnd: is called after all available frames have been delivered to onBulk");
     }
 
     @Test

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
@@ -47,6 +48,14 @@ class NettyTransportContractTest extends TransportContract {
     @Override
     protected TransportClient dialAsClient(int port, Bytes hello, Consumer<Bytes> frames) throws IOException {
         return new Client(port, hello, frames);
+    }
+
+    /** Waits for the default handshake timeout of 5 s. */
+    @Test
+    @Tag("extended")
+    @Override
+    void a_handshake_without_a_response_times_out() throws Exception {
+        super.a_handshake_without_a_response_times_out();
     }
 
     private static final class Client implements TransportClient {
