@@ -188,7 +188,10 @@ public interface Transport extends AutoCloseable {
          */
         void onClient(long connection, Bytes frame);
 
-        /** Must follow the delivery of all frames that were ready. Until then, the node may leave them queued. */
+        /**
+         * Wakes the node. It must follow the delivery of all frames that were ready, including bulk frames and the
+         * frames of clients. Until then, the node may leave them queued.
+         */
         void onBurstEnd();
 
         /** Reports that a client's connection has closed. */

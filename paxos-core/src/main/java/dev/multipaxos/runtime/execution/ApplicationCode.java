@@ -1,5 +1,7 @@
 package dev.multipaxos.runtime.execution;
 
+import dev.multipaxos.spi.ForwardingStorage;
+import dev.multipaxos.spi.ForwardingTransport;
 import dev.multipaxos.util.GuardedFuture;
 import dev.multipaxos.util.Threads;
 import java.util.List;
@@ -27,7 +29,8 @@ public final class ApplicationCode {
             "dev.multipaxos.wire.",
             "dev.multipaxos.storage.",
             "dev.multipaxos.transport.",
-            "dev.multipaxos.util.Forwarding",
+            ForwardingStorage.class.getName(),
+            ForwardingTransport.class.getName(),
             "io.netty.");
 
     private ApplicationCode() {}
