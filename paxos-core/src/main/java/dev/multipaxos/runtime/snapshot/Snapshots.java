@@ -518,6 +518,7 @@ public final class Snapshots implements Deadlines.Task {
             snapshotVerification.begin(id);
             trim.onUnverifiedSnapshot();
         } else {
+            snapshotVerification.deleted(id.slot()); // The store drops an unverified snapshot that this one replaces.
             trim.coveredBySnapshot(id.slot(), startPosition);
         }
         notifier.accept(listener -> listener.snapshotTaken(id.slot(), id.bytes()));

@@ -96,6 +96,21 @@ class SnapshotVerificationTest {
         assertThat(node.trimmedUpTo()).isEqualTo(5);
     }
 
+    /** The store deletes the older snapshot, so its promotion would fail, and the health would report that. */
+    @Test
+    void an_unverified_snapshot_is_not_promoted_after_a_verified_one_has_replaced_it() throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION.withSnapshotEveryBytes(0), NEW);
+        node.snapshotAt(5);
+        store.settleFails = true;
+        node.snapshots().onDiskSpace(true);
+        node.snapshotAt(6);
+        for (int i = 0; i < 60; i++) {
+            node.sweep();
+        }
+        assertThat(node.taken).containsExactly(5L, 6L);
+        assertThat(node.trimmedUpTo()).isEqualTo(6);
+    }
+
     @Test
     void a_lost_unverified_snapshot_is_replaced_and_its_fallback_is_kept() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
