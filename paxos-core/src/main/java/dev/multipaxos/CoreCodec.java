@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * class.
  *
  * <p>Both codecs are thread-safe. Later versions of the library decode what this version encodes. The bytes contain
- * neither their own length nor a checksum, so the network and the disk must delimit them and detect corruption. The
- * commands of a decoded value share the array of the input.
+ * neither their own length nor a checksum, so the network and the disk must delimit them and detect corruption. A
+ * decoded object does not share the array of the input, so the caller may reuse that array.
  */
 public final class CoreCodec {
 
@@ -55,7 +55,7 @@ public final class CoreCodec {
         public Message decode(Bytes bytes) {
             Frame frame = new Frame();
             try {
-                PeerCodec.decode(bytes, frame);
+                PeerCodec.decode(Bytes.wrap(bytes.toArray()), frame);
             } catch (WireException e) {
                 throw invalid("message", e.getMessage(), e);
             }
@@ -93,7 +93,8 @@ public final class CoreCodec {
                 throw invalid("record", "they are empty", null);
             }
             try {
-                return RecordCodec.decode(Byte.toUnsignedInt(bytes.get(0)), bytes.slice(1, bytes.length() - 1));
+                Bytes copy = Bytes.wrap(bytes.toArray(), 1, bytes.length() - 1);
+                return RecordCodec.decode(Byte.toUnsignedInt(bytes.get(0)), copy);
             } catch (WireException e) {
                 throw invalid("record", e.getMessage(), e);
             }

@@ -205,17 +205,13 @@ public interface DurableStorage extends AutoCloseable {
 
     /**
      * Reloads the keys, so that {@link #encryption} reflects them. It is called after {@link #replay} on a thread of
-     * its own, and may block. The default throws, unless the storage reports {@link EncryptionStatus#NONE}.
+     * its own, and may block. The default throws, so a storage without keys overrides it to do nothing.
      *
      * @throws StorageException if the key for new data is not supplied; the storage keeps working
      */
     default void reloadKeys() throws StorageException {
-        if (!encryption().equals(EncryptionStatus.NONE)) {
-            throw new StorageException(
-                    StorageException.Code.IO_FAILED,
-                    this + " lacks DurableStorage.reloadKeys. Keep the old keys",
-                    null);
-        }
+        throw new StorageException(
+                StorageException.Code.IO_FAILED, this + " lacks DurableStorage.reloadKeys. Keep the old keys", null);
     }
 
     /**

@@ -83,8 +83,7 @@ public interface Transport extends AutoCloseable {
      * The default calls {@link Answer#failed} at once.
      *
      * <p>The method throws an unchecked exception, and does not call {@code answer}, if the address is invalid, the
-     * request is too large, or the transport is not running. A starting node passes an empty address once, to find out
-     * whether the method is implemented.
+     * request is too large, or the transport is not running.
      *
      * @param hello the hello to send; the one that comes back is not validated
      */

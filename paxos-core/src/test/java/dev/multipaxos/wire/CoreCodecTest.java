@@ -13,6 +13,7 @@ import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.wire.stored.RecordCodec;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -40,6 +41,22 @@ class CoreCodecTest {
                         .as("seed %d", seed)
                         .isEqualTo(original);
             }
+        }
+    }
+
+    @Test
+    void the_caller_may_reuse_its_buffer_after_decoding() {
+        assertIndependentOfBuffer(Message.class, MESSAGES);
+        assertIndependentOfBuffer(Record.class, RECORDS);
+    }
+
+    private static <T> void assertIndependentOfBuffer(Class<T> type, Codec<T> codec) {
+        for (T original : samples(type, 1)) {
+            byte[] buffer = codec.encode(original).toArray();
+            T decoded = codec.decode(Bytes.wrap(buffer));
+            Arrays.fill(buffer, (byte) 0);
+
+            assertThat(decoded).isEqualTo(original);
         }
     }
 

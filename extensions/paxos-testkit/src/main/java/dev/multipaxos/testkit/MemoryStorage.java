@@ -356,6 +356,9 @@ public final class MemoryStorage implements DurableStorage {
     }
 
     @Override
+    public void reloadKeys() {}
+
+    @Override
     public long durablePosition() {
         synchronized (lock) {
             return position;

@@ -1,17 +1,20 @@
 package dev.multipaxos.runtime.startup;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.peer.LoopbackSpellings;
 import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.ForwardingTransport;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.util.OneLineLog;
+import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
  * Finds the optional methods that a member's storage and transport lack, among those that every member needs after a
- * failure. It recognizes each default method by its result, which also works through wrappers and proxies (decision
- * 107). Used for one start, by the thread that starts the member.
+ * failure. It recognizes a default of the storage by its result, and that of {@code ask} by reflection (decision 107).
+ * Used for one start, by the thread that starts the member.
  */
 public final class PortCheck {
     /** The description of a storage that does not keep what it is given by {@link DurableStorage#require}. */
@@ -19,7 +22,6 @@ public final class PortCheck {
             + " if the cluster has refused it as an old or diverged copy";
 
     private final List<String> gaps = new ArrayList<>();
-    private volatile boolean lacksAsk;
 
     /** Checks the methods that may be called only before the storage is opened. */
     public void beforeOpen(DurableStorage storage) {
@@ -46,28 +48,30 @@ public final class PortCheck {
         if (storage.space().reason().endsWith("DurableStorage.space")) {
             gaps.add("the storage lacks DurableStorage.space, so a full disk stops the member without a warning");
         }
-        probeAsk(transport);
-        if (lacksAsk) {
+        if (lacksAsk(transport)) {
             gaps.add("the transport lacks Transport.ask, so it cannot be used to replace a member or to check whether"
                     + " a member is safe to stop");
         }
         return gaps;
     }
 
-    /** Sends nothing: an implementation rejects the empty address, and the default fails before it returns. */
-    private void probeAsk(Transport transport) {
+    /** {@return whether the transport inherits the default, also behind wrappers that are known to forward it} */
+    private static boolean lacksAsk(Transport transport) {
         try {
-            transport.ask("", Bytes.EMPTY, Bytes.EMPTY, new Transport.Answer() {
-                @Override
-                public void answered(Bytes frame) {}
-
-                @Override
-                public void failed(String why) {
-                    lacksAsk = isAskMissing(why);
-                }
-            });
-        } catch (RuntimeException expected) {
-            // The transport implements the method.
+            Class<?> owner = transport
+                    .getClass()
+                    .getMethod("ask", String.class, Bytes.class, Bytes.class, Transport.Answer.class)
+                    .getDeclaringClass();
+            if (owner != ForwardingTransport.class && owner != LoopbackSpellings.class) {
+                return owner == Transport.class;
+            }
+            Field delegate = ForwardingTransport.class.getDeclaredField("delegate");
+            delegate.setAccessible(true); // An accessor would be a public name.
+            return lacksAsk((Transport) delegate.get(transport));
+        } catch (ReflectiveOperationException | LinkageError e) {
+            // A method of the transport may name a class that is not on the class path.
+            OneLineLog.of(PortCheck.class).debug("cannot inspect {}", transport, e);
+            return false;
         }
     }
 

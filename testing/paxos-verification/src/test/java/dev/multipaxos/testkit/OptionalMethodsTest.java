@@ -19,6 +19,7 @@ import dev.multipaxos.operator.Restoration;
 import dev.multipaxos.runtime.monitoring.PortGaps;
 import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.ForwardingStorage;
 import dev.multipaxos.spi.ForwardingTransport;
 import dev.multipaxos.spi.SnapshotStore;
@@ -71,8 +72,51 @@ class OptionalMethodsTest {
         return without(methods, DurableStorage.class, real);
     }
 
-    private static Transport transportWithout(String methods) {
-        return without(methods, Transport.class, new LocalNetwork(1).transport(1));
+    /** Forwards only the methods that the compiler asks for. */
+    private record RequiredOnly(Transport real) implements Transport {
+        RequiredOnly() {
+            this(new LocalNetwork(1).transport(1));
+        }
+
+        @Override
+        public int start(String bind, int frameBytesMax, Receiver receiver) throws IOException {
+            return real.start(bind, frameBytesMax, receiver);
+        }
+
+        @Override
+        public void connect(int node, String address) {
+            real.connect(node, address);
+        }
+
+        @Override
+        public boolean send(int node, Bytes head, Bytes body) {
+            return real.send(node, head, body);
+        }
+
+        @Override
+        public boolean sendBulk(int node, Bytes head, Bytes body) {
+            return real.sendBulk(node, head, body);
+        }
+
+        @Override
+        public boolean sendToClient(long connection, Bytes head, Bytes body) {
+            return real.sendToClient(connection, head, body);
+        }
+
+        @Override
+        public void closeClient(long connection) {
+            real.closeClient(connection);
+        }
+
+        @Override
+        public void flush() {
+            real.flush();
+        }
+
+        @Override
+        public void close() {
+            real.close();
+        }
     }
 
     private static PaxosNode.Builder<Long, Long> node(DurableStorage storage) {
@@ -100,7 +144,8 @@ class OptionalMethodsTest {
     void a_node_names_a_missing_method_behind_a_wrapper_and_stays_ready(String method, String name) {
         try (Warnings warnings = new Warnings();
                 var node = node(new ForwardingStorage(without(method, new MemoryStorage())))
-                        .transport(new ForwardingTransport(transportWithout(method)))
+                        .transport(new ForwardingTransport(
+                                method.equals("ask") ? new RequiredOnly() : new IsolatedTransport()))
                         .start()) {
             String warning = warning(node.status().health());
             assertThat(warning).contains(name).containsOnlyOnce(" lacks ");
@@ -111,6 +156,19 @@ class OptionalMethodsTest {
             assertThat(warning(StatusText.read(StatusText.write(node.status())).health()))
                     .isEqualTo(warning);
             assertThat(warning(node.status().toBuilder().build().health())).isEqualTo(warning);
+        }
+    }
+
+    @Test
+    void a_start_does_not_call_ask_to_find_out_whether_it_exists() {
+        Transport strict = new ForwardingTransport(new RequiredOnly()) {
+            @Override
+            public void ask(String address, Bytes hello, Bytes request, Answer answer) {
+                throw new AssertionError("a request to '" + address + "'");
+            }
+        };
+        try (var node = node(new MemoryStorage()).transport(strict).start()) {
+            assertThat(warning(node.status().health())).isEmpty();
         }
     }
 
@@ -134,7 +192,7 @@ class OptionalMethodsTest {
                 PaxosHost host = PaxosHost.builder()
                         .member(1, ALONE)
                         .storage(without("(?!trim|require).*", new MemoryStorage()))
-                        .transport(transportWithout(ALL))
+                        .transport(new RequiredOnly())
                         .types(Hosts.COUNTER)
                         .start()) {
             host.create(Hosts.COUNTER, "a").join().propose(1L).join();
@@ -196,7 +254,7 @@ class OptionalMethodsTest {
     @Test
     void a_transport_that_does_not_implement_ask_fails_the_request_with_an_explanation() {
         List<String> outcomes = new ArrayList<>();
-        Transport transport = transportWithout("ask");
+        Transport transport = new RequiredOnly();
         transport.ask("local:2", Bytes.EMPTY, Bytes.EMPTY, new Transport.Answer() {
             @Override
             public void answered(Bytes frame) {
@@ -286,8 +344,23 @@ class OptionalMethodsTest {
     }
 
     @Test
-    void a_storage_that_declares_no_keys_needs_no_other_method_for_a_rotation() {
-        try (var node = node(without("(?!encryption).*", new MemoryStorage())).start()) {
+    void a_wrapper_without_reloadKeys_does_not_finish_the_rotation_to_a_first_key(@TempDir Path directory)
+            throws IOException {
+        Files.writeString(directory.resolve("keys"), "plain\n");
+        try (var node = node(without("reloadKeys", encrypted(directory))).start()) {
+            node.propose(5L).join();
+            assertThat(node.status().security().encryption()).isEqualTo(EncryptionStatus.NONE);
+            Files.writeString(directory.resolve("keys"), "plain\n" + NEW_KEY);
+
+            assertThatThrownBy(() -> node.finishKeyRotation(Cluster.LONG).join())
+                    .hasMessageContaining("lacks DurableStorage.reloadKeys");
+        }
+    }
+
+    @Test
+    void a_storage_that_declares_no_keys_needs_no_method_that_rewrites_data() {
+        try (var node = node(without("(?!encryption|reloadKeys).*", new MemoryStorage()))
+                .start()) {
             assertThat(node.finishKeyRotation(Cluster.LONG).join().isRotationFinished())
                     .isTrue();
         }
