@@ -1,13 +1,16 @@
 package dev.multipaxos.runtime.journal;
 
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TimeSource;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
 
 /**
  * Tracks the disk's recent fsync latency, which determines whether the event loop fsyncs the journal itself or hands
  * the work to the journal thread. Not thread-safe: it is owned by the thread that is currently writing the journal.
  */
 public final class SyncLatency {
+    private static final Logger LOG = NodeLog.of(SyncLatency.class);
 
     /**
      * Above this average fsync latency, the disk counts as slow. A hand-off between threads then costs little in
@@ -21,7 +24,10 @@ public final class SyncLatency {
     /** The approximate number of fsyncs in the moving average. */
     private static final int AVERAGED_SYNCS = 16;
 
-    /** How long a disk counts as slow after it has hung. A disk that has hung once may hang again. */
+    /**
+     * How long a disk counts as slow after it has hung without warning, because it may do so again. The stall of a disk
+     * that was slow or busy before does not count: the loop would not have waited for it.
+     */
     private static final long CAUTION_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     /** Above this many bytes per second, even a fast disk may stall at any time. */
@@ -70,11 +76,16 @@ public final class SyncLatency {
     void end() {
         long now = time.nanoTime();
         long took = now - startNanos;
-        averageNanos += (Math.min(took, SLOW_NANOS) - averageNanos) / AVERAGED_SYNCS;
-        if (took >= hangNanos) {
+        if (took >= hangNanos && isFastAndQuiet()) {
             hasHung = true;
             hungNanos = now;
+            LOG.info(
+                    "an fsync of the journal took {} ms on a fast disk; for the next {} minutes the event loop leaves"
+                            + " all fsyncs to the storage thread, which makes single writes slower",
+                    TimeUnit.NANOSECONDS.toMillis(took),
+                    TimeUnit.NANOSECONDS.toMinutes(CAUTION_NANOS));
         }
+        averageNanos += (Math.min(took, SLOW_NANOS) - averageNanos) / AVERAGED_SYNCS;
     }
 
     /** {@return whether an fsync is expected to block its caller only briefly} */
@@ -82,7 +93,11 @@ public final class SyncLatency {
         long now = time.nanoTime();
         beginSecond(now);
         hasHung &= now - hungNanos < CAUTION_NANOS;
-        return !hasHung && averageNanos < QUICK_NANOS && Math.max(bytes, bytesBefore) < BYTES_MAX;
+        return !hasHung && isFastAndQuiet();
+    }
+
+    private boolean isFastAndQuiet() {
+        return averageNanos < QUICK_NANOS && Math.max(bytes, bytesBefore) < BYTES_MAX;
     }
 
     /** Starts a new one-second window if the current one has ended. */

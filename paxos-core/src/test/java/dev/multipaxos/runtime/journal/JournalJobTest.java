@@ -121,6 +121,49 @@ class JournalJobTest {
         assertThat(isWrittenOnLoop(job)).isTrue();
     }
 
+    @Test
+    void a_stall_before_the_disk_was_measured_to_be_fast_is_no_hang() throws Exception {
+        JournalJob job = job(OnLoop.WHEN_IDLE);
+        journal.atSync = () -> clock.nanos += HANG_NANOS;
+        assertThat(isWrittenOnLoop(job)).isFalse();
+
+        provesQuick(job);
+    }
+
+    @Test
+    void a_stall_under_a_high_write_rate_is_no_hang() throws Exception {
+        JournalJob job = job(OnLoop.WHEN_IDLE);
+        provesQuick(job);
+        job.append(new Record.Accepted(++tickets, PROMISED, batch(5 << 20)), PROMISED);
+        journal.atSync = () -> clock.nanos += HANG_NANOS;
+        assertThat(isWrittenOnLoop(job)).isFalse();
+
+        forcesTake(100);
+        clock.nanos += TimeUnit.SECONDS.toNanos(2);
+        assertThat(isWrittenOnLoop(job)).isTrue();
+    }
+
+    @Test
+    void another_hang_on_the_journal_thread_starts_the_ten_minutes_again() throws Exception {
+        JournalJob job = job(OnLoop.WHEN_IDLE);
+        provesQuick(job);
+        journal.atSync = () -> clock.nanos += HANG_NANOS;
+        assertThat(isWrittenOnLoop(job)).isTrue();
+        forcesTake(100);
+        for (int i = 0; i < 100; i++) {
+            assertThat(isWrittenOnLoop(job)).isFalse();
+        }
+        clock.nanos += TimeUnit.MINUTES.toNanos(9);
+        journal.atSync = () -> clock.nanos += HANG_NANOS;
+        assertThat(isWrittenOnLoop(job)).isFalse();
+
+        forcesTake(100);
+        clock.nanos += TimeUnit.MINUTES.toNanos(9);
+        for (int i = 0; i < 100; i++) {
+            assertThat(isWrittenOnLoop(job)).isFalse();
+        }
+    }
+
     /** A runtime record is a journal record that is not part of the consensus protocol. */
     @Test
     void the_journal_thread_writes_while_the_loop_is_busy_or_a_runtime_record_is_queued() throws Exception {
