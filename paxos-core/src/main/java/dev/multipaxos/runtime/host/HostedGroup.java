@@ -478,14 +478,6 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         }
     }
 
-    /** Runs a turn if one of the group's deadlines has passed. */
-    void turnIfDue() {
-        RunningGroup run = running;
-        if (run != null && run.isDue()) {
-            turn();
-        }
-    }
-
     /** Processes all input that has arrived for the group. */
     void turn() {
         isScheduled.set(false); // Reset before draining, so that later input schedules another turn.

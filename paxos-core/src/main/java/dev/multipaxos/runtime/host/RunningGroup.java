@@ -73,6 +73,7 @@ final class RunningGroup {
         this.work = work;
         this.quiescence = quiescence;
         this.place = owner.place();
+        place.watch(parts.deadlines());
         this.view = owner.view();
         this.isMoving = owner.entry().isMoving();
         this.links = new SharedWindow.User(
@@ -170,6 +171,7 @@ final class RunningGroup {
 
     /** Ends the group's work after its member has stopped. */
     void stop() {
+        place.watch(null);
         closePath();
         work.stop();
         quiescence.withdraw();
@@ -187,10 +189,6 @@ final class RunningGroup {
     /** {@return whether the group is steady, and has made progress since the last call} */
     boolean isProgressing() {
         return path != null && path.isProgressing();
-    }
-
-    boolean isDue() {
-        return node.dueInNanos(loop.nowNanos()) <= 0;
     }
 
     /** Processes all input that has arrived for the group. */

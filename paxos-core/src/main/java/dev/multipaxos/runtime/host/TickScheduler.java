@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.Timing;
+import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.TimeSource;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -8,6 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Schedules visits, which are the periodic checks that give a group its timer ticks. A group becomes awake when it
@@ -22,6 +24,8 @@ final class TickScheduler {
     /** The scheduling state of one group. */
     static final class Place {
         private final HostedGroup<?, ?, ?> group;
+        // Null unless the group runs. Reaching it through the group would miss the CPU cache three more times.
+        private @Nullable Deadlines deadlines;
         private volatile boolean isAwake;
         private boolean isQueued;
         private boolean hasAlarm;
@@ -35,6 +39,11 @@ final class TickScheduler {
 
         Place(HostedGroup<?, ?, ?> group) {
             this.group = group;
+        }
+
+        /** Sets the deadlines of the running group, or null when it stops. */
+        void watch(@Nullable Deadlines ofGroup) {
+            deadlines = ofGroup;
         }
 
         /** {@return whether the group is not quiescent} Any thread may call this. */
@@ -220,7 +229,9 @@ final class TickScheduler {
             next.isQueued = false;
             if (next.isExcused && !next.isSummoned && now - next.excusedUntil < 0) {
                 again(next);
-                next.group.turnIfDue();
+                if (next.deadlines != null && next.deadlines.nanosUntilDue(now) <= 0) {
+                    next.group.turn();
+                }
             } else {
                 boolean isSummoned = next.isSummoned;
                 next.isExcused = false;

@@ -27,7 +27,6 @@ public final class Outbox {
 
     private BooleanSupplier catchesUpOnFullDisk = () -> false;
     private boolean needsFlush;
-    private boolean wasQueued; // The transport's result for the last protocol message.
 
     /**
      * Creates an outbox.
@@ -68,9 +67,7 @@ public final class Outbox {
             return false;
         }
         needsFlush = true;
-        OutOfLine.run(
-                () -> wasQueued = transport.send(to, PeerCodec.head(envelope(to), message), PeerCodec.body(message)));
-        return wasQueued;
+        return OutOfLine.get(() -> transport.send(to, PeerCodec.head(envelope(to), message), PeerCodec.body(message)));
     }
 
     /** Sends a message outside the consensus protocol. Returns false if it was dropped immediately. */
@@ -79,7 +76,8 @@ public final class Outbox {
             return false;
         }
         needsFlush = true;
-        return transport.send(to, PeerCodec.head(envelope(to), controlMessage), PeerCodec.body(controlMessage));
+        return OutOfLine.get(
+                () -> transport.send(to, PeerCodec.head(envelope(to), controlMessage), PeerCodec.body(controlMessage)));
     }
 
     public void sendToClient(long connection, ClientMessage message) {
