@@ -37,6 +37,9 @@ build_jar() {
   build_first "$jar" '*/src/test' "$1" package -Dmaven.test.skip=true
 }
 
+# With less inlining, the JIT compiler finishes much sooner, and the compiled code is somewhat slower.
+short_run=-XX:FreqInlineSize=60
+
 # exec_with_archive COMMAND_CLASS ARGUMENTS...: runs Java with the class archive of $jar, or without it while the
 # archive is being created. The examples read kv.archive, and pass the archive on to their child processes.
 exec_with_archive() {

@@ -87,7 +87,10 @@ public final class Bank implements Callable<Integer> {
                 program.add(other + "=" + addresses.get(other - 1));
             }
             members.add(new ServerProcess(
-                    List.of("-Xmx256m"), program, directory, directory.resolve("member-" + id + ".log")));
+                    List.of("-Xmx256m", "-XX:FreqInlineSize=60"),
+                    program,
+                    directory,
+                    directory.resolve("member-" + id + ".log")));
         }
         // Also runs on Ctrl-C.
         Thread cleaner = new Thread(() -> members.forEach(ServerProcess::close), "bank-cleaner");

@@ -17,7 +17,8 @@ import java.util.stream.Collectors;
 final class DemoCluster implements AutoCloseable {
     static final int SERVERS = 3;
     private static final int NEW = SERVERS + 1;
-    private static final List<String> JAVA_OPTIONS = List.of("-Xms64m", "-Xmx512m");
+    /** With less inlining, the JIT compiler finishes within the short time of the demo. */
+    private static final List<String> JAVA_OPTIONS = List.of("-Xms64m", "-Xmx512m", "-XX:FreqInlineSize=60");
 
     private final Path directory;
     private final NavigableMap<Integer, String> addresses = new TreeMap<>();
