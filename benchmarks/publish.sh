@@ -1,45 +1,112 @@
 #!/bin/sh
-# Measures all published figures at the current commit. See "Publishing figures" in README.md.
-#   ./publish.sh [peers] [links] [fleet] [sql] [groups] [ranges]
+# Builds the current commit, measures all published figures, and writes them into the documentation.
+# See "Publishing figures" in README.md.
+#   ./publish.sh [PART...]
 set -eu
 cd "$(dirname "$0")"
-[ $# -gt 0 ] || set -- peers links fleet sql groups ranges
-for part; do
-    case $part in
-        peers | links | fleet | sql | groups | ranges) ;;
-        *) echo "there is no part $part: use peers, links, fleet, sql, groups or ranges" >&2; exit 2 ;;
-    esac
-done
-if [ -n "$(git status --porcelain -- .. ':!../docs' ':!../*.md' ':!*/published/*')" ]; then
-    echo "the figures must name a commit, so commit your changes first" >&2
-    exit 2
-fi
-COMMIT=$(git describe --always)
-export COMMIT
+parts='remote embedded failures groups sql ranges links fleet idle'
+previous=../../testing/compatibility/src/test/earlier/21ce35a57
 
-# measure DIRECTORY NAME ARGUMENT...: replaces DIRECTORY/published/NAME.txt if the measurement succeeds.
-measure() {
-    directory=$1 file=$2.txt
-    shift 2
-    rm -f "$directory/target/$file"
-    "$directory/run.sh" "$@" --results="target/$file"
-    cp "$directory/target/$file" "$directory/published/"
+refuse() {
+    echo "publish.sh: $*" >&2
+    exit 2
 }
 
 for part; do
-    case $part in
-        peers) peers/run.sh publish ;;
-        links) peers/run.sh links ;;
-        fleet) peers/run.sh fleet ;;
-        sql) measure sql transfers compare ;;
-        groups)
-            once='run --rounds=1 --measure=10 --patience=300'
-            measure groups busy $once --warmup=60 --steps=all,one node host:groups=100 host:groups=1000
-            measure groups idle $once --steps=restart,rest,kill,replace \
-                node host:groups=100 host:groups=1000 host:groups=10000 jraft:groups=100,election=5000 ;;
-        ranges)
-            measure ranges new --clients=64 --rounds=1 --warmup=40 --measure=6 \
-                paxos-ranges etcd paxos-ranges:disk=true paxos-ranges:ranges=2
-            measure ranges warm --clients=64,1 --rounds=1 --warmup=150 --measure=6 paxos-ranges etcd ;;
-    esac
+    case " $parts " in *" $part "*) ;; *) refuse "there is no part $part: use $parts" ;; esac
 done
+[ "$(id -u)" = 0 ] || refuse "the network namespaces need the root user"
+command -v etcd > /dev/null || refuse "etcd is not on the PATH"
+[ -z "$(git status --porcelain -- .. ':!../*.md' ':!published')" ] ||
+    refuse "the figures must name a commit, so commit your changes first"
+if [ $# -gt 0 ]; then
+    commit=$(sed -n 's/^Measured at commit \([0-9a-f]*\).*/\1/p' published/run.txt)
+    git diff --quiet "$commit" HEAD -- '../paxos-*/src/main/*' '../extensions/*/src/main/*' ../pom.xml ||
+        refuse "the library has changed since $commit, so all parts must be measured again"
+fi
+
+(cd .. && mvn -q -B -ntp -Pcomparisons -Dmaven.test.skip -Dmaven.javadoc.skip -am package \
+    -pl "$(printf ':peerbench-%s,' paxos ideal aeron etcd jgroups jraft zookeeper groups sql ranges)benchmarks")
+
+if [ $# -eq 0 ]; then
+    set -- $parts
+    mkdir -p published
+    rm -f published/*.txt
+    {
+        echo "Measured at commit $(git rev-parse --short HEAD) on $(date +%F). The machine had $(nproc) cores" \
+            "($(sed -n 's/^model name.*: //p' /proc/cpuinfo | head -n 1)) and"
+        echo "$(free -g | awk '/^Mem/ { print $2 }') GiB of memory, and ran $(uname -sr | cut -d- -f1) with" \
+            "$(df --output=fstype . | tail -n 1) and JDK $(java -version 2>&1 | sed -n '1s/.*"\(.*\)".*/\1/p')."
+        echo "TCP used the congestion control \`$(cat /proc/sys/net/ipv4/tcp_congestion_control)\`," \
+            "send buffers of up to $(awk '{ print $3 / 2^20 }' /proc/sys/net/ipv4/tcp_wmem) MiB and" \
+            "receive buffers of up to $(awk '{ print $3 / 2^20 }' /proc/sys/net/ipv4/tcp_rmem) MiB."
+    } > published/run.txt
+fi
+
+# run DIRECTORY ARGUMENT...: appends the results of one benchmark to those of the current part.
+run() {
+    directory=$1
+    shift
+    "$directory/run.sh" "$@" "--results=$results"
+}
+
+rounds='--together --rounds=7 --warmup=2 --settle=0.2 --measure=1'
+
+remote() {
+    run peers $rounds --steps=w512,w1 paxos "paxos:jars=$previous" ideal jraft etcd &&
+        run peers $rounds --steps=w512,w1 aeron:sync=1 # It polls while it is idle, which would disturb the others.
+}
+
+embedded() {
+    run peers $rounds --steps=w512,w1 paxos:steps=w512+r64+w1@embedded "paxos:jars=$previous@embedded" \
+        ideal@embedded ideal:log=inline,steps=w1@embedded jgroups:steps=w512+r64+w1@embedded \
+        paxos:lease=true,steps=r64@embedded paxos:inline=60,steps=w512@embedded
+}
+
+failures() {
+    run peers --what=failover --rounds=3 --window=4.5 paxos "paxos:jars=$previous" paxos:cds=true &&
+        run peers --what=failover --rounds=3 --window=7 etcd:connect=any zookeeper:connect=any &&
+        run peers --what=recovery --rounds=1 --count=500000 paxos
+}
+
+groups() {
+    set -- run --rounds=1 --warmup=3 --measure=4 --patience=90
+    run groups "$@" --steps=rest,all,kill host:groups=1000 host:groups=100 jraft:groups=100,election=5000 &&
+        run groups "$@" --steps=all "host:groups=1000,jars=$previous" jraft:groups=1000,election=5000
+}
+
+sql() {
+    run sql $rounds --clients=1,64 paxos-sql paxos-jdbc "paxos-jdbc:jars=$previous" postgresql
+}
+
+ranges() {
+    run ranges --rounds=1 --warmup=3 --measure=4 --clients=64,1 --onlytransfers paxos-ranges etcd
+}
+
+links() {
+    run peers links --warmup=3 --measure=6 --parts=share300,share80,latency80,catchup,overload10,hung,far tcp paxos etcd
+}
+
+fleet() {
+    run peers fleet --clients=2000 && ! grep ' aborted=' "$results"
+}
+
+idle() {
+    unshare -n sh -c 'ip link set lo up && java -cp target/benchmarks.jar dev.multipaxos.benchmarks.IdleCosts \
+        target/idle 3 20' > "$results"
+}
+
+mkdir -p target
+failed=
+for part; do
+    results=$PWD/target/publish-$part.txt began=$(date +%s)
+    rm -f "$results"
+    if "$part"; then
+        sed -E -e 's/jars=[^ @]*/jars=previous/' -e 's/[:,]steps=[^ @]*//' "$results" > "published/$part.txt"
+    else
+        failed="$failed $part"
+    fi
+    echo "== $part took $(($(date +%s) - began)) s"
+done
+[ -z "$failed" ] || refuse "the documentation is unchanged, because some parts failed. Repeat them: publish.sh$failed"
+peers/run.sh report

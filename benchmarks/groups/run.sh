@@ -1,7 +1,7 @@
 #!/bin/sh
 # Measures the cost of running many groups in one process. See README.md.
 #   ./run.sh build
-#   ./run.sh run [--steps=rest,all,one,restart,kill,replace] [--warmup=12] [--measure=4] [--rounds=3] ... [SYSTEM...]
+#   ./run.sh run [--steps=rest,all,one,restart,kill,replace] [--warmup=5] [--measure=4] [--rounds=3] ... [SYSTEM...]
 #   ./run.sh table RESULTS...
 set -eu
 cd "$(dirname "$0")"

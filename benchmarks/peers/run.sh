@@ -6,17 +6,20 @@
 #   ./run.sh compare [remote|embedded|ideal|options|reads|sizes|distance|failures] [--rounds=3] ...
 #   ./run.sh links [--parts=share80,hung,...] [VARIANT...]
 #   ./run.sh fleet [--clients=30,300,2000] [--idle=10000] [VARIANT...]
-#   ./run.sh publish | soak | report
+#   ./run.sh soak | report
 #   ./run.sh table RESULTS...
 #   ./run.sh plot RESULTS... DIRECTORY
 set -eu
 cd "$(dirname "$0")"
 . ../common.sh
-describe() {
-    echo "Measured at commit ${COMMIT:-$(git describe --always --dirty)} on $(date +%F). The machine had $(nproc) cores" \
-        "($(sed -n 's/^model name.*: //p' /proc/cpuinfo | head -n 1)) and"
-    echo "$(free -g | awk '/^Mem/ { print $2 }') GiB of memory, and ran $(uname -sr | cut -d- -f1) with" \
-        "$(df --output=fstype . | tail -n 1) and JDK $(java -version 2>&1 | sed -n '1s/.*"\(.*\)".*/\1/p')."
+# or_default VARIANTS ARGUMENT...: prints the variants unless the arguments name some.
+or_default() {
+    variants=$1
+    shift
+    for argument; do
+        case "$argument" in --*) ;; *) return 0 ;; esac
+    done
+    echo "$variants"
 }
 case "${1:-}" in
     build) shift
@@ -29,70 +32,19 @@ case "${1:-}" in
         build "$modules" "$@"
         exit ;;
     limits) shift; exec ${NICE:+nice -n "$NICE"} java -cp 'limits/target/classes:limits/target/lib/*' peerbench.limits.Limits target/limits "$@" ;;
-    publish) # measures all figures of docs/performance.md; the machine must be otherwise idle
-        out=target/publish
-        rm -rf $out && mkdir -p $out
-        describe > $out/run.txt
-        run() { part=$1; shift; ./run.sh --results=$out/$part.txt "$@"; }
-        turns='--together --rounds=9 --warmup=12 --settle=0.3 --measure=1'
-        run remote $turns --steps=w512,w1 paxos:warm=50 ideal jraft:warm=50 etcd
-        run embedded $turns --steps=w512,w1,r64 paxos:warm=50@embedded ideal@embedded jgroups:warm=40@embedded
-        run leases $turns --steps=r64 paxos:lease=true@embedded jgroups@embedded
-        # These systems still compile, poll or compact while they are idle, so they cannot run together.
-        alone='--rounds=2 --warmup=35 --measure=10 --steps=w512'
-        run new $alone paxos ideal aeron:sync=1 paxos@embedded ideal@embedded
-        run rocksdb $alone paxos:store=rocksdb jraft:store=rocksdb
-        run cold --what=cold --rounds=3 --warmup=17 --measure=1 --window=0 paxos@embedded jgroups@embedded \
-            paxos:cds=true@embedded jgroups:cds=true@embedded
-        run failures --what=failover --rounds=5 --window=4.5 paxos
-        run failures --what=failover --rounds=5 --window=7 etcd:connect=any
-        run failures --what=recovery --rounds=2 --count=500000 paxos paxos:cds=true
-        run failures --what=recovery --rounds=1 --payload=16384 --count=196000 paxos:replicas=1
-        run failures --what=catchup --rounds=2 --rate=10000 --warmup=5 --measure=1 paxos@embedded
-        cp $out/*.txt published/
-        sed -i -E 's/:warm=[0-9]+//' published/remote.txt published/embedded.txt
-        exec ./run.sh report ;;
-    links) shift # measures on emulated links; a run of all parts and systems publishes its results
+    links) shift # measures on emulated links
         mkdir -p target
         cc -O2 -o target/delay-line core/src/main/c/delay-line.c
         cc -O2 -shared -fPIC -o target/hung-disk.so core/src/main/c/hung-disk.c
-        systems='tcp paxos etcd jraft paxos:tls=true paxos:groups=100 paxos:sql=true paxos:ranges=true'
-        publish=true
-        for argument; do
-            case "$argument" in --parts=*) publish=false ;; --*) ;; *) systems= publish=false ;; esac
-        done
         rm -f target/links.txt
-        {
-            describe
-            echo "TCP used the congestion control \`$(cat /proc/sys/net/ipv4/tcp_congestion_control)\`," \
-                "send buffers of up to $(awk '{ print $3 / 2^20 }' /proc/sys/net/ipv4/tcp_wmem) MiB and" \
-                "receive buffers of up to $(awk '{ print $3 / 2^20 }' /proc/sys/net/ipv4/tcp_rmem) MiB."
-        } > target/links-run.txt
-        ./run.sh --what=links --results=target/links.txt --rounds=1 "$@" $systems
-        $publish || exit 0
-        cp target/links.txt target/links-run.txt published/
-        exec ./run.sh report ;;
-    fleet) shift # measures many clients; a run of all sizes and systems publishes its results
-        systems='paxos etcd'
-        publish=true
-        for argument; do
-            case "$argument" in --rounds=*) ;; --*) publish=false ;; *) systems= publish=false ;; esac
-        done
-        mkdir -p target
+        exec ./run.sh --what=links --results=target/links.txt --rounds=1 "$@" $(or_default 'tcp paxos etcd jraft' "$@") ;;
+    fleet) shift # measures many clients
         rm -f target/fleet.txt
-        describe > target/fleet-run.txt
-        ./run.sh --what=fleet --results=target/fleet.txt --rounds=1 "$@" $systems
-        $publish || exit 0
-        if [ ! -s target/fleet.txt ] || grep -q ' aborted=' target/fleet.txt; then
-            echo "a step was aborted, so nothing is published: see target/fleet.txt" >&2
-            exit 1
-        fi
-        cp target/fleet.txt target/fleet-run.txt published/
-        exec ./run.sh report ;;
+        exec ./run.sh --what=fleet --results=target/fleet.txt --rounds=1 "$@" $(or_default 'paxos etcd' "$@") ;;
     soak) # counts the elections during 30 minutes of load; other work may run meanwhile
         rm -f target/soak.txt
-        exec ./run.sh --results=target/soak.txt --rounds=1 --warmup=0 --settle=0 --measure=1800 --steps=o10000 paxos ;;
-    report) set -- report published ../../docs/performance.md ;;
+        exec ./run.sh --results=target/soak.txt --rounds=1 --warmup=1 --warmlimit=0 --settle=0 --measure=1800 --steps=o10000 paxos ;;
+    report) set -- report ../.. ;;
     compare) shift # longer comparisons with more systems and settings; the machine must be otherwise idle
         part=${1:-}
         case "$part" in
@@ -110,10 +62,10 @@ case "${1:-}" in
         results=target/compare-$part.txt
         rm -rf "$results" "target/compare-$part-histograms"
         run() { ./run.sh --results="$results" "$@"; }
-        steady='--warmup=20 --settle=1.5 --measure=5'
+        steady='--warmup=5 --settle=1.5 --measure=5'
         case "$part" in
             remote)
-                run $steady "$@" paxos ideal aeron:sync=1 zookeeper etcd jraft ratis:warm=40
+                run $steady "$@" paxos ideal aeron:sync=1 zookeeper etcd jraft ratis
                 run $steady --steps=r64 "$@" paxos:lease=true
                 run $steady --payload=1024 --steps=w512 "$@" paxos ideal aeron:sync=1 jraft ;;
             embedded)
@@ -121,13 +73,13 @@ case "${1:-}" in
                     microraft:store=sqlite@allinone
                 run $steady --steps=r64 "$@" paxos:lease=true@embedded ;;
             ideal)
-                turns='--together --rounds=15 --warmup=30 --settle=0.3 --measure=1'
+                turns='--together --rounds=15 --warmup=5 --settle=0.3 --measure=1'
                 run $turns --steps=w512 "$@" paxos paxos:codec=own ideal
                 run $turns --steps=w512,w1,r64 "$@" paxos@embedded paxos:heap=64@embedded \
                     ideal@embedded jgroups@embedded ;;
             options) run $steady "$@" paxos paxos:metrics=true paxos:tls=true ;;
             reads)
-                run --warmup=8 --settle=1 --measure=4 --steps=r64 "$@" jraft paxos:lease=true paxos:read=linearizable \
+                run --warmup=5 --settle=1 --measure=4 --steps=r64 "$@" jraft paxos:lease=true paxos:read=linearizable \
                     paxos:read=quorum paxos:read=age paxos:read=bookmark paxos:read=local \
                     paxos:read=linearizable,replicas=5 paxos:read=quorum,replicas=5 paxos:read=bookmark,replicas=5 ;;
             sizes) run --what=sweep --measure=2 "$@" paxos:warm=22@embedded ideal@embedded jgroups@embedded ;;

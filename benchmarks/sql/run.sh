@@ -2,7 +2,7 @@
 # Compares the transfers per second of SQL databases. See README.md.
 #   ./run.sh build
 #   ./run.sh compare [SETTING...] [SYSTEM...]
-#   ./run.sh [--clients=64,1] [--warmup=20] [--measure=10] [--rounds=3] [--results=target/results.txt]
+#   ./run.sh [--clients=64,1] [--warmup=5] [--measure=10] [--rounds=3] [--results=target/results.txt]
 #            [--workloads=spread] [--together] [--settle=0.3] SYSTEM...
 #   ./run.sh table RESULTS...
 set -eu
@@ -15,7 +15,7 @@ if [ "${1:-}" = build ]; then
 fi
 if [ "${1:-}" = compare ]; then
     shift
-    set -- --together --workloads=spread,hot --warmup=70 --measure=1.2 --rounds=5 \
+    set -- --together --workloads=spread,hot --measure=1.5 --rounds=5 \
         --results="target/compare-$(date +%Y-%m-%d-%H%M%S).txt" \
         paxos-sql postgresql paxos-jdbc@embedded paxos-jdbc "$@"
 fi

@@ -7,10 +7,19 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.concurrent.atomic.LongAdder;
 
 /** Counts the commands of a group. */
 final class CommandCounter implements StateMachine<Bytes, Long> {
+    private static final LongAdder SLOTS = new LongAdder();
+
     private long count;
+    private long slot;
+
+    /** Returns how many slots with commands the groups of this process have executed. */
+    static long slots() {
+        return SLOTS.sum();
+    }
 
     long count() {
         return count;
@@ -18,6 +27,10 @@ final class CommandCounter implements StateMachine<Bytes, Long> {
 
     @Override
     public Long apply(Context at, Bytes command) {
+        if (at.slot() != slot) {
+            slot = at.slot();
+            SLOTS.increment();
+        }
         return ++count;
     }
 

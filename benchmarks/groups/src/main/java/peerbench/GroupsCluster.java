@@ -86,8 +86,8 @@ final class GroupsCluster implements AutoCloseable {
             for (String open : List.of("jdk.internal.misc", "sun.nio.ch", "java.nio", "java.util", "java.lang")) {
                 flags.add("--add-opens=java.base/" + open + "=ALL-UNNAMED");
             }
-        } else if (!plan.text("classes").isEmpty()) {
-            libraries = plan.text("classes") + ":" + libraries;
+        } else if (!system.jars().isEmpty()) {
+            libraries = String.join(":", Proc.jars(system.jars())) + ":" + libraries;
         }
         if (!plan.text("jvm").isEmpty()) {
             flags.addAll(List.of(plan.text("jvm").replace("{id}", "" + id).split("\\s+")));

@@ -21,15 +21,24 @@ record GroupsPlan(List<GroupsSystem> systems, List<String> steps, Options option
             "jraft:groups=100",
             "jraft:groups=1000");
     private static final Map<String, String> DEFAULTS = Map.of(
-            "steps", String.join(",", STEPS),
-            "warmup", "12",
-            "measure", "4",
-            "rounds", "3",
-            "patience", "45",
-            "memory", "4096",
-            "jvm", "-Xms512m -Xmx2g",
-            "classes", "",
-            "results", "target/results.txt");
+            "steps",
+            String.join(",", STEPS),
+            "warmup",
+            "5",
+            "measure",
+            "4",
+            "rounds",
+            "3",
+            "patience",
+            "45",
+            "memory",
+            "4096",
+            "jvm",
+            "-Xms512m -Xmx2g",
+            Warmth.LIMIT,
+            Integer.toString(Warmth.LIMIT_SECONDS),
+            "results",
+            "target/results.txt");
 
     /**
      * Parses the arguments before any process starts. If an argument is invalid, throws an {@link
@@ -37,7 +46,7 @@ record GroupsPlan(List<GroupsSystem> systems, List<String> steps, Options option
      */
     static GroupsPlan parse(List<String> words) {
         Options options = new Options(words, DEFAULTS);
-        List.of("warmup", "measure", "patience").forEach(options::seconds);
+        List.of("warmup", "measure", "patience", Warmth.LIMIT).forEach(options::seconds);
         List.of("rounds", "memory").forEach(key -> options.count(key, 9_999_999));
         List<String> systems = options.systems.isEmpty() ? COMPARISON : options.systems;
         return new GroupsPlan(

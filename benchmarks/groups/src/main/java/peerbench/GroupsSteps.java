@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -20,12 +21,13 @@ import java.util.function.LongToDoubleFunction;
 import java.util.function.Predicate;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /** Runs the benchmark steps on one cluster. Each step adds its measurements to a result row. */
 final class GroupsSteps {
     private static final double MIB = 1 << 20;
     private static final int NEWCOMER = Groups.Place.FOUNDERS + 1;
-    private static final double WARM_UP_SLICE_SECONDS = 3;
+    private static final double SETTLE_SECONDS = 0.5;
     private static final double CALM_DOWN_SECONDS = 5;
 
     private final GroupsSystem system;
@@ -33,7 +35,7 @@ final class GroupsSteps {
     private final GroupsCluster cluster;
     private final List<Integer> all;
     private final Ledger ledger;
-    private boolean warm;
+
     private int dead;
 
     GroupsSteps(GroupsSystem system, GroupsPlan plan, GroupsCluster cluster) {
@@ -130,20 +132,20 @@ final class GroupsSteps {
 
     /** Puts load on the first {@code groups} groups. */
     private void load(int groups, Map<String, String> row) throws Exception {
-        double warmUp = plan.number("warmup") / (warm ? 4 : 1);
-        warm = true;
-        allow(warmUp + plan.number("measure"));
-        // Each process writes to the groups that it leads. Leaders change under load, so the warm-up periodically
-        // reassigns the groups to the processes. The last reassignment happens just before the measurement.
-        double lead = Math.min(1, warmUp);
-        for (double until = now() + warmUp - lead; now() < until; ) {
-            begin(groups);
-            sleep(Math.min(WARM_UP_SLICE_SECONDS, until - now()));
-            cluster.askAll("stop");
-        }
+        double began = now();
+        Warmth.await(plan.number(Warmth.LIMIT), () -> period(groups, plan.number("warmup")));
+        put(row, "warmupseconds", now() - began);
+        put(row, "c2seconds", Warmth.compilerSeconds(LongStream.of(cluster.pids()), "C2"));
+        row.putAll(Warmth.await(plan.number(Warmth.LIMIT), () -> period(groups, plan.number("measure"))));
+    }
+
+    /** Each process writes to the groups that it leads. Leaders change under load, so every period asks for them. */
+    private Map<String, String> period(int groups, double seconds) throws Exception {
+        Map<String, String> row = new LinkedHashMap<>();
+        allow(seconds);
         List<List<Integer>> led = begin(groups);
-        sleep(lead);
-        measure(row);
+        sleep(SETTLE_SECONDS);
+        measure(seconds, row);
         List<List<Integer>> ledNow = led(groups);
         cluster.askAll("stop");
         long stayed = IntStream.range(0, led.size())
@@ -153,6 +155,7 @@ final class GroupsSteps {
                 .sum();
         row.put("led", Numbers.join(led.stream().map(List::size)));
         put(row, "newleaders", (double) (groups - stayed));
+        return row;
     }
 
     private List<List<Integer>> begin(int groups) throws Exception {
@@ -169,28 +172,28 @@ final class GroupsSteps {
         return led;
     }
 
-    private void measure(Map<String, String> row) throws Exception {
-        cluster.askAll("stretch");
+    private void measure(double seconds, Map<String, String> row) throws Exception {
+        double slotsBefore = mean(values(cluster.askAll("stretch"), "slots"));
         Stopwatch watch = new Stopwatch();
         double written = perProcess(Kernel::writtenBytes);
         double compiled = compilerSeconds();
-        sleep(plan.number("measure"));
+        sleep(seconds);
         List<Map<String, String>> stretches = cluster.askAll("stretch");
         double perSecond = values(stretches, "ops").sum();
         double commands = perSecond * watch.stop(row);
         put(row, "ops", perSecond);
         put(row, "cpuus", watch.cpuSeconds() * 1e6 / commands);
-        put(row, "jitpercent", 100 * (compilerSeconds() - compiled) / watch.cpuSeconds());
+        double slots = system.isJRaft() ? Double.NaN : mean(values(stretches, "slots")) - slotsBefore;
+        put(row, "commandsperslot", commands / slots);
+        put(row, "cpuusslot", watch.cpuSeconds() * 1e6 / slots);
+        put(row, Warmth.JIT_PERCENT, 100 * (compilerSeconds() - compiled) / watch.cpuSeconds());
         put(row, "p99ms", values(stretches, "p99us").max().orElseThrow() / 1e3);
         put(row, "writtenbytes", (perProcess(Kernel::writtenBytes) - written) / commands);
         put(row, "directorymib", cluster.largestDirectoryBytes() / MIB);
     }
 
     private double compilerSeconds() {
-        return threadNanos(Kernel.Task::isJitCompiler).values().stream()
-                        .mapToLong(Long::longValue)
-                        .sum()
-                / 1e9;
+        return Warmth.compilerSeconds(LongStream.of(cluster.pids()));
     }
 
     private void restart(Map<String, String> row) throws Exception {
@@ -199,7 +202,7 @@ final class GroupsSteps {
         put(row, "closeseconds", now() - closing);
         put(row, "directorymib", cluster.largestDirectoryBytes() / MIB);
         cluster.end();
-        warm = false;
+
         allow(0);
         Stopwatch watch = new Stopwatch();
         cluster.start(1, 2, 3);

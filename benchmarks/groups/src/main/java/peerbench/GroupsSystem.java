@@ -1,20 +1,24 @@
 package peerbench;
 
-/** The system under test: {@code node}, {@code host:groups=N} or {@code jraft:groups=N[,election=MILLIS]}. */
-record GroupsSystem(String text, String kind, int groups, int electionMillis) {
-    private static final String NUMBER = "[1-9]\\d{0,5}";
+import java.util.Map;
+
+/** The system under test. {@code jars} is a directory with another build of the library, or empty. */
+record GroupsSystem(String text, String kind, int groups, int electionMillis, String jars) {
+    private static final String FORMS = "node|host:groups=N(,jars=[^,@]+)?|jraft:groups=N(,election=N)?";
 
     static GroupsSystem parse(String text) {
-        if (!text.matches("node|host:groups=N|jraft:groups=N(,election=N)?".replace("N", NUMBER))) {
-            throw new IllegalArgumentException(
-                    text + " is not a valid system. Use node, host:groups=N or jraft:groups=N[,election=MILLIS]");
-        }
-        String[] parts = text.split("[:,]\\w+=", 0);
+        Options.require(
+                text.matches(FORMS.replace("N", "[1-9]\\d{0,5}")),
+                text + " is not a valid system. Use node, host:groups=N[,jars=DIRECTORY] or"
+                        + " jraft:groups=N[,election=MILLIS]");
+        Variant variant = Variant.parse(text);
+        Map<String, String> options = Env.parseOptions(variant.options());
         return new GroupsSystem(
                 text,
-                parts[0],
-                parts.length > 1 ? Integer.parseInt(parts[1]) : 1,
-                parts.length > 2 ? Integer.parseInt(parts[2]) : 1_000);
+                variant.peer(),
+                Integer.parseInt(options.getOrDefault("groups", "1")),
+                Integer.parseInt(options.getOrDefault("election", "1000")),
+                options.getOrDefault("jars", ""));
     }
 
     boolean isHost() {

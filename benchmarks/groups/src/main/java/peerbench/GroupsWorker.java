@@ -85,7 +85,8 @@ public final class GroupsWorker {
             case "awake" -> "awake=" + groups.awake();
             case "heap" -> "bytes=" + liveHeap();
             case "stretch" ->
-                load == null ? "ops=0 n=0 p99us=0" : load.stretch().toString();
+                (load == null ? "ops=0 n=0 p99us=0" : load.stretch().toString()) + " slots="
+                        + (system.isJRaft() ? 0 : CommandCounter.slots());
             case "tally" ->
                 "acknowledged=" + drain(acknowledged) + " doubtful=" + drain(doubtful) + " failed="
                         + failed.getAndSet(0);

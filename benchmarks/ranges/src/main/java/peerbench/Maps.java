@@ -14,12 +14,6 @@ public final class Maps implements Comparison {
     /** The heap options of every JVM node. */
     static final String[] HEAP = {"-Xms512m", "-Xmx2g"};
 
-    /**
-     * The warm-up time for a system that does not run on a JVM. With such a system, only the load generator needs JIT
-     * compilation.
-     */
-    private static final double DRIVER_SECONDS = 15;
-
     /** The warm-up time of a step (one measurement) if the cluster has already been warmed up. */
     private static final double SETTLE_SECONDS = 2;
 
@@ -57,39 +51,29 @@ public final class Maps implements Comparison {
 
     @Override
     public void measure(Visit visit) throws Exception {
-        double warmUpSeconds = visit.plan.warmUpSeconds();
         if (visit.bank instanceof RangesBank bank) {
-            warm(visit, warmUpSeconds);
             steps(visit, "");
             bank.isOneCommand = true;
-            warm(visit, warmUpSeconds / 3);
             steps(visit, "+add");
             bank.isOneCommand = false;
             bank.checkRanges();
-            puts(visit, bank);
-            views(visit, bank);
-            if (bank.ranges == 1) {
-                visit.record(new Split(bank.client()).measure(visit));
+            if (!visit.plan.onlyTransfers()) {
+                puts(visit, bank);
+                views(visit, bank);
+                if (bank.ranges == 1) {
+                    visit.record(new Split(bank.client()).measure(visit));
+                }
             }
         } else if (visit.bank instanceof IgniteBank bank) {
             // Either concurrency mode can be faster, depending on the machine and the number of clients, so both modes
             // are measured.
-            for (TransactionConcurrency way : TransactionConcurrency.values()) {
-                bank.concurrency = way;
-                warm(visit, warmUpSeconds * 2 / 3);
-            }
             bank.concurrency = TransactionConcurrency.OPTIMISTIC;
             steps(visit, "+optimistic");
             bank.concurrency = TransactionConcurrency.PESSIMISTIC;
             steps(visit, "+pessimistic");
         } else {
-            warm(visit, Math.min(warmUpSeconds, DRIVER_SECONDS));
             steps(visit, "");
         }
-    }
-
-    private static void warm(Visit visit, double seconds) throws Exception {
-        visit.transfers.run(visit.plan.mostClients(), seconds, 0);
     }
 
     static double settleSeconds(Visit visit) {
@@ -97,20 +81,22 @@ public final class Maps implements Comparison {
     }
 
     private static void steps(Visit visit, String suffix) throws Exception {
-        for (int clients : visit.plan.clients()) {
-            visit.record(visit.step(suffix, clients, settleSeconds(visit), visit.plan.seconds()));
+        for (BankPlan.Step step : visit.plan.steps()) {
+            visit.warmUp(step);
+            visit.record(visit.step(suffix, step, visit.plan.settleSeconds(), visit.plan.seconds()));
         }
     }
 
     /** Measures one client that writes single keys. Each write is a single command, not a transaction. */
     private static void puts(Visit visit, RangesBank bank) throws Exception {
-        puts(bank, settleSeconds(visit));
-        visit.record(visit.row("+put", 1, puts(bank, visit.plan.seconds() / 2)));
+        visit.record(Warmth.await(
+                visit.plan.warmLimitSeconds(),
+                () -> visit.row("+put", 1, puts(visit.transfers, bank, visit.plan.seconds() / 2))));
     }
 
-    private static Transfers.Answers puts(RangesBank bank, double seconds) {
+    private static Transfers.Answers puts(Transfers transfers, RangesBank bank, double seconds) {
         Transfers.Answers answers = new Transfers.Answers();
-        Usage before = Usage.now();
+        Usage before = transfers.usage();
         long end = System.nanoTime() + (long) (seconds * 1e9);
         do {
             long key = ThreadLocalRandom.current().nextLong(Visit.ACCOUNTS);
@@ -118,7 +104,7 @@ public final class Maps implements Comparison {
             bank.put(key);
             answers.paid.recordValue(System.nanoTime() - begin);
         } while (System.nanoTime() - end < 0);
-        answers.usage = Usage.now().since(before);
+        answers.usage = transfers.usage().since(before);
         return answers;
     }
 
@@ -128,21 +114,21 @@ public final class Maps implements Comparison {
      * gradual drift in the transfer rate favours neither case.
      */
     private static void views(Visit visit, RangesBank bank) throws Exception {
-        int clients = visit.plan.mostClients();
+        BankPlan.Step step = new BankPlan.Step(visit.plan.mostClients(), Workload.SPREAD);
         double seconds = visit.plan.seconds() / 2;
         double rampSeconds = settleSeconds(visit) / 4;
         try (Auditor auditor = new Auditor(bank)) {
-            warm(visit, 2 * settleSeconds(visit));
+            visit.warmUp(step);
         }
         for (boolean hasViews : List.of(false, true, true, false)) {
             if (!hasViews) {
-                visit.record(visit.step("+noviews", clients, rampSeconds, seconds));
+                visit.record(visit.step("+noviews", step, rampSeconds, seconds));
                 continue;
             }
             Auditor auditor = new Auditor(bank);
             Map<String, String> row;
             try (auditor) {
-                row = visit.step("+views", clients, rampSeconds, seconds);
+                row = visit.step("+views", step, rampSeconds, seconds);
             }
             put(row, "viewsps", auditor.viewsPerSecond());
             put(row, "viewp50us", auditor.nanos.getValueAtPercentile(50) / 1e3);

@@ -39,10 +39,5 @@ interface Bank extends AutoCloseable {
         return true;
     }
 
-    /** Returns whether the database itself needs JIT compilation, and therefore a long warm-up. */
-    default boolean runsOnJvm() {
-        return false;
-    }
-
     String version() throws Exception;
 }

@@ -15,7 +15,9 @@ record BankPlan(
         List<Integer> clients,
         List<Workload> workloads,
         boolean together,
+        boolean onlyTransfers,
         double warmUpSeconds,
+        double warmLimitSeconds,
         double settleSeconds,
         double seconds,
         int rounds,
@@ -24,8 +26,19 @@ record BankPlan(
     /** One measurement of a bank. Each round of the benchmark repeats all steps. */
     record Step(int clients, Workload workload) {}
 
-    private static final Map<String, String> DEFAULTS =
-            Map.of("clients", "64,1", "warmup", "20", "measure", "10", "rounds", "3", "results", "target/results.txt");
+    private static final Map<String, String> DEFAULTS = Map.of(
+            "clients",
+            "64,1",
+            "warmup",
+            "5",
+            Warmth.LIMIT,
+            Integer.toString(Warmth.LIMIT_SECONDS),
+            "measure",
+            "10",
+            "rounds",
+            "3",
+            "results",
+            "target/results.txt");
     private static final Map<String, String> STEP_DEFAULTS =
             Map.of("workloads", "spread", "together", "false", "settle", "0.3");
     private static final Path DATA = Path.of("target", "data").toAbsolutePath();
@@ -39,6 +52,8 @@ record BankPlan(
         Map<String, String> defaults = new HashMap<>(DEFAULTS);
         if (comparison.acceptsStepSettings()) {
             defaults.putAll(STEP_DEFAULTS);
+        } else {
+            defaults.put("onlytransfers", "false");
         }
         Options options = new Options(List.of(words), defaults);
         List<Variant> banks = options.systems.stream().map(Variant::parse).toList();
@@ -55,8 +70,10 @@ record BankPlan(
                         .map(name -> Workload.parse(name.strip()))
                         .toList(),
                 together,
+                options.flag("onlytransfers"),
                 options.seconds("warmup"),
-                options.has("settle") ? options.seconds("settle") : 0,
+                options.seconds(Warmth.LIMIT),
+                options.has("settle") ? options.seconds("settle") : 0.5,
                 options.seconds("measure"),
                 options.count("rounds", 999),
                 Path.of(options.text("results")));

@@ -63,8 +63,7 @@ public final class BankRunner {
         Path folder = plan.folder(variant);
         Server.prepare(folder);
         try (Bank bank = comparison.bank(variant, folder)) {
-            bank.open(Visit.ACCOUNTS, Visit.BALANCE, plan.mostClients());
-            Transfers transfers = new Transfers(bank, Visit.ACCOUNTS, Visit.BALANCE);
+            Transfers transfers = Transfers.open(bank, plan.mostClients());
             comparison.measure(new Visit(variant, bank, transfers, plan, round, results));
         }
         Cluster.delete(folder);

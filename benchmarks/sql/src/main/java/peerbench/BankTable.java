@@ -14,7 +14,6 @@ import peerbench.MarkdownTable.Column;
 
 /** Prints a table with the median result of each measurement, taken over all rounds of the benchmark. */
 final class BankTable {
-    private static final int WARM_JIT_PERCENT = 5;
 
     private static final List<Column> COLUMNS = List.of(
             text("system", "variant"),
@@ -27,7 +26,7 @@ final class BankTable {
             median("conflicts in 1,000 transfers", "conflictsper1000", "%.1f"),
             worst("declined", "declined", "%.0f"),
             median("CPU us/transfer", "cpuus", "%.0f"),
-            median("JIT % of CPU", "jitpercent", "%.1f"),
+            median("JIT % of CPU", Warmth.JIT_PERCENT, "%.1f"),
             median("disk bytes/transfer", "diskbytes", "%.0f"),
             median("flushes/s", "flushps", "%.0f"),
             worst("foreign CPU (cores)", "othercpu", "%.2f"));
@@ -38,12 +37,12 @@ final class BankTable {
         Collection<Rounds> measurements = Rounds.group(rows, "clients", "variant");
         MarkdownTable.of(COLUMNS, measurements).withDashes().print(out);
         List<String> cold = measurements.stream()
-                .filter(rounds -> rounds.median("jitpercent") >= WARM_JIT_PERCENT)
+                .filter(rounds -> rounds.median(Warmth.JIT_PERCENT) >= Warmth.JIT_PERCENT_MAX)
                 .map(rounds -> rounds.text("variant") + " (" + rounds.text("clients") + ")")
                 .toList();
         if (!cold.isEmpty()) {
-            out.println("\nNot warm, because JIT compilation took at least " + WARM_JIT_PERCENT + " % of the CPU time: "
-                    + String.join(", ", cold));
+            out.println("\nNot warm, because JIT compilation took at least " + Warmth.JIT_PERCENT_MAX
+                    + " % of the CPU time: " + String.join(", ", cold));
         }
     }
 }

@@ -20,7 +20,8 @@ final class Banks implements Comparison {
         return switch (system) {
             case "paxos-sql" -> new PaxosSqlServers(folder);
             case "paxos-sql@allinone" -> new PaxosSqlBank(folder, flag(options, "spread"));
-            case "paxos-jdbc" -> new RemoteJdbcBank(folder);
+            case "paxos-jdbc" ->
+                new RemoteJdbcBank(folder, options.containsKey("jars") ? Proc.jars(options.remove("jars")) : List.of());
             case "paxos-jdbc@embedded" -> new EmbeddedJdbcBank(folder);
             case "galera" -> new GaleraBank(folder, flag(options, "spread"));
             case "postgresql" -> new PostgreSqlBank(folder);

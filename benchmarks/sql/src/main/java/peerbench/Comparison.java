@@ -39,7 +39,8 @@ interface Comparison {
 
     default void measure(Visit visit) throws Exception {
         for (BankPlan.Step step : visit.plan.steps()) {
-            visit.record(visit.step(step, visit.plan.warmUpSeconds()));
+            visit.warmUp(step);
+            visit.record(visit.step(step));
         }
     }
 

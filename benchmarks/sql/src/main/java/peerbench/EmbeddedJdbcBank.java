@@ -57,11 +57,6 @@ final class EmbeddedJdbcBank extends JdbcBank {
     }
 
     @Override
-    public boolean runsOnJvm() {
-        return true;
-    }
-
-    @Override
     public String version() {
         return PaxosSqlMember.VERSION;
     }

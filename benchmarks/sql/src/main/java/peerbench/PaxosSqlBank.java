@@ -69,11 +69,6 @@ final class PaxosSqlBank implements Bank {
     }
 
     @Override
-    public boolean runsOnJvm() {
-        return true;
-    }
-
-    @Override
     public String version() {
         return PaxosSqlMember.VERSION;
     }

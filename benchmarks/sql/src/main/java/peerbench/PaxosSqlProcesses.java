@@ -13,10 +13,16 @@ final class PaxosSqlProcesses {
     private static final int EXIT_SECONDS = 20;
 
     private final Path folder;
+    private final String classPath;
     private final List<Proc> members = new ArrayList<>();
 
     PaxosSqlProcesses(Path folder) {
+        this(folder, System.getProperty("java.class.path"));
+    }
+
+    PaxosSqlProcesses(Path folder, String classPath) {
         this.folder = folder;
+        this.classPath = classPath;
     }
 
     /** Starts each initial member whose id is at least {@code firstId}. */
@@ -24,7 +30,8 @@ final class PaxosSqlProcesses {
         for (int id = firstId; id <= founders.length; id++) {
             List<String> words = new ArrayList<>(List.of(folder.toString(), Integer.toString(id)));
             words.addAll(List.of(founders));
-            members.add(Server.java(folder, jvmFlags(id), PaxosSqlMember.class, words));
+            members.add(new Proc(
+                    Proc.java(jvmFlags(id), classPath, PaxosSqlMember.class, words), Server.log(folder), true));
         }
     }
 

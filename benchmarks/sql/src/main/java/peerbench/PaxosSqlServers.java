@@ -63,11 +63,6 @@ final class PaxosSqlServers implements Bank {
     }
 
     @Override
-    public boolean runsOnJvm() {
-        return true;
-    }
-
-    @Override
     public String version() {
         return PaxosSqlMember.VERSION;
     }

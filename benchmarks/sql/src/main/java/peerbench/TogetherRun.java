@@ -3,8 +3,9 @@ package peerbench;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Starts and warms up all banks (the databases under test) once, keeps them running, and measures one at a time. A step
@@ -12,18 +13,7 @@ import java.util.List;
  * a step are measured only seconds apart.
  */
 final class TogetherRun {
-    /** The maximum warm-up time of a bank whose servers need no JIT compilation. */
-    private static final double DRIVER_WARM_UP_SECONDS = 15;
-
-    /**
-     * All steps share this fraction of the warm-up time equally. The step with the fewest clients also gets the
-     * remaining time. It commits the most batches per second, and the code that runs once per batch is compiled last.
-     */
-    private static final double SHARED_WARM_UP = 0.45;
-
-    private static final int WARM_UP_ROUNDS = 4;
-
-    private record Running(Variant variant, Path folder, Bank bank, Transfers transfers) {}
+    private record Running(Variant variant, Path folder, Bank bank) {}
 
     private interface Action {
         void run() throws Exception;
@@ -33,6 +23,7 @@ final class TogetherRun {
     private final BankPlan plan;
     private final Results results;
     private final List<Running> running = new ArrayList<>();
+    private final Map<Variant, Transfers> transfers = new HashMap<>();
     private boolean failed;
 
     TogetherRun(Comparison comparison, BankPlan plan, Results results) {
@@ -47,8 +38,8 @@ final class TogetherRun {
         for (int round = 1; round <= plan.rounds(); round++) {
             for (BankPlan.Step step : plan.steps()) {
                 for (Running each : List.copyOf(running)) {
-                    Visit visit = new Visit(each.variant, each.bank, each.transfers, plan, round, results);
-                    attempt(each, () -> visit.record(visit.step(step, plan.settleSeconds())));
+                    Visit visit = new Visit(each.variant, each.bank, transfers.get(each.variant), plan, round, results);
+                    attempt(each, () -> visit.record(visit.step(step)));
                 }
             }
             Collections.rotate(running, 1); // No bank is always the first to run a step.
@@ -66,33 +57,17 @@ final class TogetherRun {
     private void start(Variant variant) {
         Path folder = plan.folder(variant);
         Bank bank = comparison.bank(variant, folder);
-        Running started = new Running(variant, folder, bank, new Transfers(bank, Visit.ACCOUNTS, Visit.BALANCE));
+        Running started = new Running(variant, folder, bank);
         running.add(started);
         System.out.println("starting and warming up " + variant.text());
         attempt(started, () -> {
             Server.prepare(folder);
-            bank.open(Visit.ACCOUNTS, Visit.BALANCE, plan.mostClients());
-            warmUp(bank, started.transfers);
-        });
-    }
-
-    /**
-     * Runs the steps and their checks several times, as the measurement does. The JIT compiler then sees all code paths
-     * early, and need not discard compiled code during the measurement.
-     */
-    private void warmUp(Bank bank, Transfers transfers) throws Exception {
-        double seconds =
-                bank.runsOnJvm() ? plan.warmUpSeconds() : Math.min(plan.warmUpSeconds(), DRIVER_WARM_UP_SECONDS);
-        List<BankPlan.Step> steps = plan.steps();
-        BankPlan.Step slowest = Collections.min(steps, Comparator.comparingInt(BankPlan.Step::clients));
-        for (int round = 0; round < WARM_UP_ROUNDS; round++) {
-            for (BankPlan.Step step : steps) {
-                double share = SHARED_WARM_UP / steps.size() + (step.equals(slowest) ? 1 - SHARED_WARM_UP : 0);
-                bank.beforeStep();
-                transfers.run(step.workload(), step.clients(), 0, seconds * share / WARM_UP_ROUNDS);
-                transfers.check();
+            transfers.put(variant, Transfers.open(bank, plan.mostClients()));
+            Visit visit = new Visit(variant, bank, transfers.get(variant), plan, 0, results);
+            for (BankPlan.Step step : plan.steps()) {
+                visit.warmUp(step);
             }
-        }
+        });
     }
 
     private void attempt(Running each, Action action) {

@@ -1,6 +1,7 @@
 package peerbench;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.CompletionService;
 import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.ExecutorService;
@@ -27,12 +28,29 @@ final class Transfers {
 
     private final Bank bank;
     private final AtomicLongArray due; // The expected balances, computed from the acknowledged transfers.
+    private List<ProcessHandle> servers = List.of();
     private volatile Phase phase;
 
     Transfers(Bank bank, int accounts, long balance) {
         this.bank = bank;
         this.due = new AtomicLongArray(
                 LongStream.generate(() -> balance).limit(accounts).toArray());
+    }
+
+    /** Opens a bank, and notes the processes that it starts, so that those of other banks are not measured. */
+    static Transfers open(Bank bank, int clients) throws Exception {
+        List<ProcessHandle> others = ProcessHandle.current().children().toList();
+        bank.open(Visit.ACCOUNTS, Visit.BALANCE, clients);
+        Transfers transfers = new Transfers(bank, Visit.ACCOUNTS, Visit.BALANCE);
+        transfers.servers = ProcessHandle.current()
+                .children()
+                .filter(child -> !others.contains(child))
+                .toList();
+        return transfers;
+    }
+
+    Usage usage() {
+        return Usage.now(servers.stream());
     }
 
     /** The responses during the measured period. Latencies are in nanoseconds and include retries. */
@@ -75,12 +93,12 @@ final class Transfers {
         try {
             letRun(ended, warmUpSeconds);
             Answers all = new Answers();
-            Usage before = Usage.now();
+            Usage before = usage();
             phase = Phase.MEASURED;
             letRun(ended, measuredSeconds);
             // Sampling the resource usage takes time. The counting of transfers starts just after the first sample and
             // stops just after the second, so transfers and usage are measured over periods of equal length.
-            all.usage = Usage.now().since(before);
+            all.usage = usage().since(before);
             phase = Phase.OVER;
             for (int i = 0; i < clients; i++) {
                 Future<Answers> one = ended.poll(LAST_ANSWER_SECONDS, TimeUnit.SECONDS);

@@ -1,14 +1,11 @@
 package peerbench;
 
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
- * Cumulative resource usage, measured both for this process (including its descendants) and for the whole machine.
+ * Cumulative resource usage, measured both for the processes of one bank and for the whole machine.
  * {@code ownCpuSeconds} includes {@code jitCpuSeconds}.
  */
 record Usage(
@@ -19,20 +16,13 @@ record Usage(
         long flushes,
         long writtenBytes) {
 
-    /** The last reading of each JIT compiler thread. A JVM stops idle ones, and their time must stay in the total. */
-    private static final Map<Path, Double> COMPILER_SECONDS = new ConcurrentHashMap<>();
-
-    static Usage now() {
-        ProcessHandle self = ProcessHandle.current();
-        List<ProcessHandle> processes =
-                Stream.concat(Stream.of(self), self.descendants()).toList();
-        processes.stream()
-                .flatMap(process -> Kernel.threads(process.pid()).stream())
-                .filter(Kernel.Task::isJitCompiler)
-                .forEach(thread -> COMPILER_SECONDS.put(thread.directory(), thread.cpuSeconds()));
-        double jit = COMPILER_SECONDS.values().stream()
-                .mapToDouble(Double::doubleValue)
-                .sum();
+    /** Measures this process, and the given servers with their descendants. */
+    static Usage now(Stream<ProcessHandle> servers) {
+        List<ProcessHandle> processes = Stream.concat(
+                        Stream.of(ProcessHandle.current()),
+                        servers.flatMap(server -> Stream.concat(Stream.of(server), server.descendants())))
+                .toList();
+        double jit = Warmth.compilerSeconds(processes.stream().mapToLong(ProcessHandle::pid));
         double own = processes.stream()
                 .map(process -> process.info().totalCpuDuration().orElse(Duration.ZERO))
                 .mapToDouble(cpu -> cpu.toNanos() / 1e9)

@@ -37,26 +37,32 @@ final class Visit {
         this.transfers = transfers;
     }
 
+    /** Runs a step in periods of {@code --warmup} seconds, until one of them is warm. */
+    void warmUp(BankPlan.Step step) throws Exception {
+        long began = System.nanoTime();
+        step("", step, 0, plan.warmUpSeconds());
+        System.out.println(MarkdownTable.format(
+                "warmed up %s%s with %d clients for %.0f s",
+                variant.text(), step.workload().suffix, step.clients(), (System.nanoTime() - began) / 1e9));
+    }
+
+    /** Measures a step of the plan. */
+    Map<String, String> step(BankPlan.Step step) throws Exception {
+        return step(step.workload().suffix, step, plan.settleSeconds(), plan.seconds());
+    }
+
     /**
-     * Runs transfers, checks the balances and returns the result row. The suffix is appended to the system's name in
-     * the row.
+     * Runs transfers and checks the balances until a measurement is warm, and returns its row. The suffix is appended
+     * to the system's name in the row.
      */
-    Map<String, String> step(String suffix, int clients, double warmUpSeconds, double seconds) throws Exception {
-        return step(suffix, Workload.SPREAD, clients, warmUpSeconds, seconds);
-    }
-
-    /** Runs a step of the plan, checks the balances and returns the row. */
-    Map<String, String> step(BankPlan.Step step, double warmUpSeconds) throws Exception {
-        return step(step.workload().suffix, step.workload(), step.clients(), warmUpSeconds, plan.seconds());
-    }
-
-    private Map<String, String> step(
-            String suffix, Workload workload, int clients, double warmUpSeconds, double seconds) throws Exception {
-        bank.beforeStep();
-        Transfers.Answers answers = transfers.run(workload, clients, warmUpSeconds, seconds);
-        bank.afterStep();
-        transfers.check();
-        return row(suffix, clients, answers);
+    Map<String, String> step(String suffix, BankPlan.Step step, double settleSeconds, double seconds) throws Exception {
+        return Warmth.await(plan.warmLimitSeconds(), () -> {
+            bank.beforeStep();
+            Transfers.Answers answers = transfers.run(step.workload(), step.clients(), settleSeconds, seconds);
+            bank.afterStep();
+            transfers.check();
+            return row(suffix, step.clients(), answers);
+        });
     }
 
     Map<String, String> row(String suffix, int clients, Transfers.Answers answers) throws Exception {
@@ -72,7 +78,7 @@ final class Visit {
         }
         put(row, "declined", (double) answers.declined);
         put(row, "cpuus", usage.ownCpuSeconds() * 1e6 / paid);
-        put(row, "jitpercent", 100 * usage.jitCpuSeconds() / usage.ownCpuSeconds());
+        put(row, Warmth.JIT_PERCENT, 100 * usage.jitCpuSeconds() / usage.ownCpuSeconds());
         put(row, "diskbytes", usage.writtenBytes() / paid);
         put(row, "flushps", usage.flushes() / usage.seconds());
         put(row, "othercpu", (usage.machineCpuSeconds() - usage.ownCpuSeconds()) / usage.seconds());

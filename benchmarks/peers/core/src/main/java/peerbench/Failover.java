@@ -6,7 +6,7 @@ import java.util.Map;
 
 /**
  * The {@code failover} measurement. It kills the leader's process under a light load and measures the time until writes
- * are acknowledged again.
+ * are acknowledged again. It also records how long the new cluster took for its first write.
  */
 final class Failover extends Measurement {
     Failover(Settings settings, Results results) {
@@ -15,9 +15,12 @@ final class Failover extends Measurement {
 
     @Override
     void measure(Variant variant, int round) throws Exception {
+        if (round == 1) {
+            AotCache.train(settings, variant);
+        }
         try (Cluster cluster = settings.cluster(variant)) {
-            cluster.start(60);
-            cluster.loader.ask("load w16 3 3 -", 60);
+            double freshMillis = cluster.startUntilFirstWrite(60);
+            cluster.loader.ask("load w16 0 3 -", 60);
             Proc leader = cluster.leader(10);
             double seconds = settings.number("window", 20);
             cluster.loader.tell("probe " + seconds);
@@ -28,6 +31,7 @@ final class Failover extends Measurement {
             Map<String, String> answer = cluster.loader.answer(seconds + 60, "probe");
             row.putAll(answer);
             put(row, "ms", (Long.parseLong(answer.get("to")) - killed) / 1e6);
+            put(row, "freshms", freshMillis);
             record(row);
         }
     }

@@ -18,7 +18,7 @@ final class FleetTable {
     private FleetTable(List<Map<String, String>> rows) {
         all = new Rounds(rows);
         variants = values(all, "variant");
-        Stream<String> titles = variants.stream().map(variant -> "`" + variant.replaceAll("=[^,]*/", "=") + "`");
+        Stream<String> titles = variants.stream().map(Variant::title);
         table = new MarkdownTable(
                 Stream.concat(Stream.of("measurement"), titles).toArray(String[]::new));
     }

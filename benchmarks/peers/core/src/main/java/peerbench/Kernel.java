@@ -42,6 +42,10 @@ final class Kernel {
             String times = Kernel.read(directory.resolve("schedstat"));
             return times.isEmpty() ? -1 : Long.parseLong(times.split(" ", -1)[0]);
         }
+
+        double readWrittenBytes() {
+            return field(directory.resolve("io"), "write_bytes:");
+        }
     }
 
     /** The counters of the whole disk, which include the activity of all processes. */
@@ -126,7 +130,11 @@ final class Kernel {
     }
 
     private static double field(long pid, String file, String name) {
-        return read(Path.of("/proc/" + pid, file))
+        return field(Path.of("/proc/" + pid, file), name);
+    }
+
+    private static double field(Path file, String name) {
+        return read(file)
                 .lines()
                 .filter(line -> line.startsWith(name))
                 .mapToDouble(line -> Long.parseLong(line.replaceAll("\\D", "")))

@@ -71,12 +71,19 @@ final class LinkScenarios {
     }
 
     /** Starts the cluster on the links of its first scenario, and warms it up. */
-    void start(String first, double warmUpSeconds) throws Exception {
+    void start(String first, double periodSeconds, double limitSeconds) throws Exception {
         network.shape(rttMillis(first), linkMegabits());
         cluster.start(90);
         load = new LinkLoad(cluster.loader);
         fillLinks(rttMillis(first));
-        load.after(warmUpSeconds);
+        Warmth.await(limitSeconds, () -> {
+            double cpu = cluster.replicaCpu() + cluster.loader.cpuSeconds();
+            double jit = Warmth.compilerSeconds(cluster.pids());
+            Map<String, String> period = load.after(periodSeconds);
+            cpu = cluster.replicaCpu() + cluster.loader.cpuSeconds() - cpu;
+            put(period, Warmth.JIT_PERCENT, 100 * (Warmth.compilerSeconds(cluster.pids()) - jit) / cpu);
+            return period;
+        });
     }
 
     /** Runs a scenario, adds its figures to the row, and removes its faults. */

@@ -43,12 +43,6 @@ final class Links extends Measurement {
             "hunglinks",
             "far");
 
-    /**
-     * The default warm-up of a cluster that starts with {@code share80}. In a complete run, the earlier scenarios warm
-     * up the JVMs for that scenario. Until then, the JIT compilers use about half of the CPU time.
-     */
-    private static final double SHARE80_WARM_UP_SECONDS = 25;
-
     private final double megabits;
 
     Links(Settings settings, Results results) {
@@ -97,9 +91,7 @@ final class Links extends Measurement {
         if (remaining.isEmpty()) {
             return;
         }
-        String first = remaining.get(0);
-        double leastSeconds = first.equals("share80") ? settings.number("warmup", SHARE80_WARM_UP_SECONDS) : 0;
-        scenarios.start(first, Math.max(leastSeconds, warmUpSeconds(cluster)));
+        scenarios.start(remaining.get(0), warmUpSeconds(cluster), warmLimitSeconds());
         while (!remaining.isEmpty()) {
             String name = remaining.remove(0);
             Map<String, String> row = row(cluster, name, round);

@@ -19,12 +19,13 @@ abstract class Measurement {
     /** Called after the last round. */
     void finish() throws Exception {}
 
-    /**
-     * Returns the warm-up time. If a system warms up slowly, its variant can extend this time with {@code
-     * warm=SECONDS}.
-     */
+    /** Returns the length of one period of warm-up, which a variant can extend with {@code warm=SECONDS}. */
     double warmUpSeconds(Cluster cluster) {
         return Math.max(settings.number("warmup", 10), cluster.env.number("warm", 0));
+    }
+
+    double warmLimitSeconds() {
+        return settings.number(Warmth.LIMIT, Warmth.LIMIT_SECONDS);
     }
 
     static Map<String, String> row(Cluster cluster, String step, int round) throws Exception {

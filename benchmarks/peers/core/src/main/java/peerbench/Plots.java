@@ -57,11 +57,6 @@ final class Plots {
         System.out.println(directory.resolve(name));
     }
 
-    /** Returns the throughput chart of one step with 128-byte commands. */
-    static String throughput(List<Map<String, String>> rows, String step) {
-        return throughput(step, new Plots(rows, Path.of("")).groups.get(step + "-128"));
-    }
-
     private static String throughput(String title, Map<String, List<Map<String, String>>> systems) {
         double most = systems.values().stream()
                 .mapToDouble(runs -> new Rounds(runs).max("ops"))

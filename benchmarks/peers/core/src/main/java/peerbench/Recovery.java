@@ -20,7 +20,7 @@ final class Recovery extends Measurement {
             AotCache.train(settings, variant);
         }
         try (Cluster cluster = settings.cluster(variant)) {
-            double freshMillis = firstAckMillis(cluster, 60);
+            double freshMillis = cluster.startUntilFirstWrite(60);
             double freshReadBytes = readBytes(cluster);
             long freshTerm = cluster.term();
             long count = (long) settings.number("count", 1e6);
@@ -30,7 +30,7 @@ final class Recovery extends Measurement {
             // Some systems refuse to start while the killed process still looks alive. The variants of those systems
             // set pause=SECONDS to wait longer before the restart.
             Thread.sleep(cluster.env.number("pause", 2) * 1000L);
-            double millis = firstAckMillis(cluster, 300);
+            double millis = cluster.startUntilFirstWrite(300);
             double readBytes = readBytes(cluster) - freshReadBytes;
             Map<String, String> row = row(cluster, "recovery", round);
             row.put("count", Long.toString(count));
@@ -49,12 +49,5 @@ final class Recovery extends Measurement {
         return cluster.replicas.stream()
                 .mapToDouble(replica -> Kernel.readBytes(replica.process.pid()))
                 .sum();
-    }
-
-    private static double firstAckMillis(Cluster cluster, double limitSeconds) throws Exception {
-        long started = System.nanoTime();
-        cluster.start(limitSeconds);
-        Map<String, String> answer = cluster.loader.ask("firstack 300", 320);
-        return (Long.parseLong(answer.get("nanotime")) - started) / 1e6;
     }
 }

@@ -1,7 +1,5 @@
 package peerbench;
 
-import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -14,17 +12,6 @@ import java.util.stream.Stream;
 record Rounds(List<Map<String, String>> rows) {
     /** A figure that is computed from one row. */
     interface Figure extends ToDoubleFunction<Map<String, String>> {}
-
-    /** Reads the rows. Fails if there are none, so that a failed measurement cannot go unnoticed. */
-    static Rounds read(Path file, String variant, String step) throws IOException {
-        Results results = new Results();
-        results.read(file);
-        Rounds rounds = new Rounds(results.rows).where("variant", variant).where("step", step);
-        if (rounds.rows.isEmpty()) {
-            throw new IOException(file + " has no result of " + variant + " for the step " + step);
-        }
-        return rounds;
-    }
 
     /** Groups rows by the values of the given keys, in the order of their first appearance. */
     static Collection<Rounds> group(List<Map<String, String>> rows, String... keys) {
@@ -71,6 +58,15 @@ record Rounds(List<Map<String, String>> rows) {
 
     double max(String key) {
         return sorted(key(key))[rows.size() - 1];
+    }
+
+    /** Formats the median of the ratios to another variant, and their quartiles if there are several rounds. */
+    String ratioText(Rounds other, Figure figure) {
+        double[] ratios = ratiosTo(other, figure);
+        String median = MarkdownTable.format("**%.2f**", quantile(ratios, 0.5));
+        return ratios.length == 1
+                ? median
+                : median + MarkdownTable.format(" (%.2f–%.2f)", quantile(ratios, 0.25), quantile(ratios, 0.75));
     }
 
     /** Divides the figure of each round by the other variant's figure in the same round, and sorts the ratios. */

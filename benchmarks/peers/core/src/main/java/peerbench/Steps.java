@@ -2,7 +2,11 @@ package peerbench;
 
 import static peerbench.Results.put;
 
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -19,35 +23,45 @@ final class Steps extends Measurement {
 
     @Override
     void measure(Variant variant, int round) throws Exception {
-        if (!settings.text("together", "false").equals("true")) {
+        if (!settings.flag("together")) {
             try (Cluster cluster = settings.cluster(variant)) {
-                cluster.start(60);
-                steps(cluster, warmUpSeconds(cluster), round);
+                start(cluster, round);
+                steps(cluster, round);
             }
             return;
         }
-        Cluster cluster = running.get(variant);
-        if (cluster == null) {
-            cluster = settings.cluster(variant);
+        if (round == 1) {
+            Cluster cluster = settings.cluster(variant);
+            try {
+                start(cluster, round);
+            } catch (Exception e) {
+                cluster.close();
+                throw e;
+            }
             running.put(variant, cluster);
-            cluster.start(60);
-            warmUp(cluster);
         }
-        if (variant.localLoad()) {
-            cluster.connect(60); // The leader may have changed.
+        if (running.containsKey(variant)) {
+            steps(running.get(variant), round);
         }
-        steps(cluster, settings.number("settle", 3), round);
     }
 
     /**
-     * Warms up every step, because each step may run code that the other steps do not. Only the first step gets the
-     * full warm-up time.
+     * Starts a cluster and warms up every step, because each may run code that the others do not. Records what the
+     * replicas have spent from their start until the first step is warm.
      */
-    private void warmUp(Cluster cluster) throws Exception {
-        double warm = warmUpSeconds(cluster);
-        for (String step : steps()) {
-            cluster.loader.ask("load " + step + " 0 " + warm + " -", warm + 60);
-            warm = Math.min(warm, Math.max(4, warmUpSeconds(cluster) / 4));
+    private void start(Cluster cluster, int round) throws Exception {
+        long began = System.nanoTime();
+        cluster.start(60);
+        for (String step : steps(cluster)) {
+            Map<String, String> warm = warmRow(cluster, step, round, 0, warmUpSeconds(cluster));
+            if (warm != null && step.equals(steps(cluster)[0])) {
+                Map<String, String> row = row(cluster, "warmup", round);
+                put(row, "ms", (System.nanoTime() - began) / 1e6);
+                put(row, "cpuseconds", cluster.replicaCpu());
+                put(row, "jitseconds", Warmth.compilerSeconds(cluster.replicaPids()));
+                put(row, "c2seconds", Warmth.compilerSeconds(cluster.replicaPids(), "C2"));
+                record(row);
+            }
         }
     }
 
@@ -58,42 +72,59 @@ final class Steps extends Measurement {
         }
     }
 
-    private String[] steps() {
-        return settings.text("steps", "w512,w64,w1,r64").split(",");
+    /** Returns the steps of the run, or those that a variant selects with an option such as {@code steps=w1+r64}. */
+    private String[] steps(Cluster cluster) {
+        return cluster.env
+                .option("steps", settings.text("steps", "w512,w64,w1,r64"))
+                .split("[,+]", 0);
     }
 
-    private void steps(Cluster cluster, double firstWarm, int round) throws Exception {
-        double warm = firstWarm;
-        for (String step : steps()) {
-            step(cluster, step, warm, round);
-            warm = settings.number("settle", 3);
+    /** Measures the steps in reverse order, so that a light load does not inherit the busy disk of a heavy one. */
+    private void steps(Cluster cluster, int round) throws Exception {
+        List<String> steps = Arrays.asList(steps(cluster));
+        Collections.reverse(steps);
+        for (String step : steps) {
+            Map<String, String> row =
+                    warmRow(cluster, step, round, settings.number("settle", 3), settings.number("measure", 15));
+            if (row != null) {
+                record(row);
+            }
         }
     }
 
-    private void step(Cluster cluster, String step, double warm, int round) throws Exception {
-        double measure = settings.number("measure", 15);
+    /** Returns the first warm measurement of a step, or null if the system does not support the step. */
+    private Map<String, String> warmRow(Cluster cluster, String step, int round, double settle, double measure)
+            throws Exception {
+        if (cluster.variant.localLoad()) {
+            cluster.connect(60); // The leader may have changed.
+        }
+        try {
+            return Warmth.await(warmLimitSeconds(), () -> step(cluster, step, round, settle, measure));
+        } catch (IOException e) {
+            if (!String.valueOf(e.getMessage()).contains(UnsupportedOperationException.class.getName())) {
+                throw e;
+            }
+            System.out.println(cluster.variant.text() + " does not support " + step);
+            return null;
+        }
+    }
+
+    private Map<String, String> step(Cluster cluster, String step, int round, double settle, double measure)
+            throws Exception {
         Sample[] s = new Sample[2];
         cluster.loader.onNote = note -> s[note.startsWith("#start") ? 0 : 1] =
                 Sample.take(cluster, Double.parseDouble(note.substring(note.indexOf(' '))));
         Map<String, String> row = row(cluster, step, round);
-        try {
-            row.putAll(cluster.loader.ask(
-                    "load " + step + " " + warm + " " + measure + " " + Histograms.file(settings.results, row),
-                    warm + measure + 60));
-        } catch (Exception e) {
-            if (Step.parse(step).kind() != Step.Kind.READS) {
-                throw e;
-            }
-            // Not every system supports reads.
-            System.out.println("FAILED " + cluster.variant.text() + " " + step + ": " + e.getMessage());
-            return;
-        }
+        row.putAll(cluster.loader.ask(
+                "load " + step + " " + settle + " " + measure + " " + Histograms.file(settings.results, row),
+                settle + measure + 60));
         double ops = Double.parseDouble(row.get("n"));
         double seconds = (s[1].nanos - s[0].nanos) / 1e9;
         double cpu = s[1].cpu - s[0].cpu;
         double clientCpu = s[1].clientCpu - s[0].clientCpu;
         put(row, "cpu", cpu / seconds);
         put(row, "clientcpu", clientCpu / seconds);
+        put(row, Warmth.JIT_PERCENT, 100 * (s[1].jitCpu - s[0].jitCpu) / (cpu + clientCpu));
         put(row, "cpuusop", cpu * 1e6 / ops);
         put(row, "allocbop", (s[1].allocated - s[0].allocated) / ops);
         put(row, "flushps", (s[1].disk.flushes() - s[0].disk.flushes()) / seconds);
@@ -102,13 +133,14 @@ final class Steps extends Measurement {
         put(row, "othercpu", Math.max(0, (s[1].machineCpu - s[0].machineCpu - cpu - clientCpu) / seconds));
         s[1].threads.putSince(s[0].threads, ops, row);
         row.put("term", Long.toString(cluster.term()));
-        record(row);
+        return row;
     }
 
     private record Sample(
             long nanos,
             double cpu,
             double clientCpu,
+            double jitCpu,
             double machineCpu,
             double allocated,
             Kernel.Disk disk,
@@ -126,6 +158,7 @@ final class Steps extends Measurement {
                     System.nanoTime(),
                     c.replicaCpu(),
                     c.replicas.contains(c.loader) ? 0 : c.loader.cpuSeconds(),
+                    Warmth.compilerSeconds(c.pids()),
                     Kernel.machineCpuSeconds() - c.relayCpu(),
                     allocated,
                     Kernel.disk(),

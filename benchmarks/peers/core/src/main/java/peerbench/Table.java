@@ -31,10 +31,12 @@ final class Table {
             median("p99.9 us", "p999us", "%.0f"),
             median("replica CPU (cores)", "cpu", "%.2f"),
             median("CPU us/op", "cpuusop", "%.1f"),
+            median("JIT % of CPU", Warmth.JIT_PERCENT, "%.1f"),
             median("allocated B/op", "allocbop", "%.0f"),
             median("client CPU", "clientcpu", "%.2f"),
             median("flushes/s", "flushps", "%.0f"),
             new Column("flushes/op", rounds -> format("%.4f", rounds.median("flushps") / rounds.median("ops"))),
+            median("% of fsyncs on the loop", ThreadTimes.ON_LOOP, "%.0f"),
             median("MB/s", "mbps", "%.1f"),
             worst("RSS MiB, all replicas", "rssmb", "%.0f"),
             worst("errors", "errors", "%.0f"),
@@ -72,7 +74,7 @@ final class Table {
                         .add(row);
             }
         }
-        MarkdownTable.of(LOADS, loads.values()).print(out);
+        MarkdownTable.of(LOADS, loads.values()).withDashes().print(out);
         MarkdownTable.of(TIMES, times.values()).print(out);
         MarkdownTable.of(STARTS, starts.values()).print(out);
         surfaces.values().forEach(surface -> surface.print(out));
@@ -100,7 +102,12 @@ final class Table {
                         rounds.median("p99usaway"),
                         rounds.median("p99uscatchup"),
                         rounds.max("errors"));
-            default -> format("longest gap %.0f ms", rounds.median("gapms"));
+            case "warmup" ->
+                format(
+                        "%.0f s of CPU time, %.0f s of it for JIT compilation",
+                        rounds.median("cpuseconds"), rounds.median("jitseconds"));
+            default ->
+                format("longest gap %.0f ms, empty start %.0f ms", rounds.median("gapms"), rounds.median("freshms"));
         };
     }
 }

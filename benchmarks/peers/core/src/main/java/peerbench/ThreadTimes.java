@@ -1,13 +1,14 @@
 package peerbench;
 
 import java.nio.file.Path;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** The CPU time of each thread of some processes at one moment, as {@code /proc} reports it. */
+/** The CPU time and the writes of each thread of some processes at one moment, as {@code /proc} reports them. */
 final class ThreadTimes {
     /**
      * The job of a thread, recognized by the first 15 characters of the thread's name. The patterns cover the systems
@@ -47,14 +48,31 @@ final class ThreadTimes {
     /** The key of the time that all jobs together spent in the kernel. */
     static final String KERNEL = "kernelusop";
 
+    /**
+     * The key of the share of the journal's bytes that the I/O threads wrote themselves. With one command at a time,
+     * all writes have about the same size, so this is also their share of the fsyncs.
+     */
+    static final String ON_LOOP = "onlooppercent";
+
     private static final double MICROS_PER_TICK = 1e6 / Kernel.TICKS_PER_SECOND;
 
     private final Map<Path, Kernel.Task> threads = new HashMap<>();
+    private final Map<Job, Double> writtenBytes = new EnumMap<>(Job.class);
 
     ThreadTimes(List<Proc> processes) {
         for (Proc process : processes) {
             Kernel.threads(process.process.pid()).forEach(thread -> threads.put(thread.directory(), thread));
         }
+        for (Kernel.Task thread : threads.values()) {
+            Job job = Job.of(thread.name());
+            if (job == Job.IO || job == Job.JOURNAL) {
+                writtenBytes.merge(job, thread.readWrittenBytes(), Double::sum);
+            }
+        }
+    }
+
+    private double writtenSince(ThreadTimes earlier, Job job) {
+        return writtenBytes.getOrDefault(job, 0.0) - earlier.writtenBytes.getOrDefault(job, 0.0);
     }
 
     /** Computes each job's CPU time per operation since {@code earlier}, and adds the results to the row. */
@@ -70,5 +88,7 @@ final class ThreadTimes {
             Results.put(row, job.key(), used.getOrDefault(job.key(), 0L) * MICROS_PER_TICK / operations);
         }
         Results.put(row, KERNEL, used.getOrDefault(KERNEL, 0L) * MICROS_PER_TICK / operations);
+        double onLoop = writtenSince(earlier, Job.IO);
+        Results.put(row, ON_LOOP, 100 * onLoop / (onLoop + writtenSince(earlier, Job.JOURNAL)));
     }
 }
