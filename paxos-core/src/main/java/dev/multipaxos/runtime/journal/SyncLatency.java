@@ -1,16 +1,14 @@
 package dev.multipaxos.runtime.journal;
 
-import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TimeSource;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
+import java.util.function.LongConsumer;
 
 /**
  * Tracks the disk's recent fsync latency, which determines whether the event loop fsyncs the journal itself or hands
  * the work to the journal thread. Not thread-safe: it is owned by the thread that is currently writing the journal.
  */
 public final class SyncLatency {
-    private static final Logger LOG = NodeLog.of(SyncLatency.class);
 
     /**
      * Above this average fsync latency, the disk counts as slow. A hand-off between threads then costs little in
@@ -25,10 +23,12 @@ public final class SyncLatency {
     private static final int AVERAGED_SYNCS = 16;
 
     /**
-     * How long a disk counts as slow after it has hung without warning, because it may do so again. The stall of a disk
-     * that was slow or busy before does not count: the loop would not have waited for it.
+     * How long a disk counts as slow after it has hung, because it may hang again. A stall under heavy writes is no
+     * hang: even a healthy disk stalls then.
      */
-    private static final long CAUTION_NANOS = TimeUnit.MINUTES.toNanos(10);
+    public static final long CAUTION_MINUTES = 10;
+
+    private static final long CAUTION_NANOS = TimeUnit.MINUTES.toNanos(CAUTION_MINUTES);
 
     /** Above this many bytes per second, even a fast disk may stall at any time. */
     private static final long BYTES_MAX = 4 << 20;
@@ -37,6 +37,7 @@ public final class SyncLatency {
 
     private final TimeSource time;
     private final long hangNanos;
+    private final LongConsumer onFirstHang;
     private long averageNanos = SLOW_NANOS; // assume slow until measured
     private long startNanos;
     private boolean hasHung;
@@ -49,8 +50,10 @@ public final class SyncLatency {
      * Creates a tracker that assumes a slow disk until measurements show otherwise.
      *
      * @param hangNanos the fsync latency that counts as a hang
+     * @param onFirstHang receives the duration of a hang, unless the disk already counts as slow because of another
      */
-    public SyncLatency(TimeSource time, long hangNanos) {
+    public SyncLatency(TimeSource time, long hangNanos, LongConsumer onFirstHang) {
+        this.onFirstHang = onFirstHang;
         this.time = time;
         this.hangNanos = hangNanos;
         this.secondNanos = time.nanoTime();
@@ -76,28 +79,29 @@ public final class SyncLatency {
     void end() {
         long now = time.nanoTime();
         long took = now - startNanos;
-        if (took >= hangNanos && isFastAndQuiet()) {
+        averageNanos += (Math.min(took, SLOW_NANOS) - averageNanos) / AVERAGED_SYNCS;
+        if (took >= hangNanos && !isBusy()) {
+            if (!isCautious(now)) {
+                onFirstHang.accept(took);
+            }
             hasHung = true;
             hungNanos = now;
-            LOG.info(
-                    "an fsync of the journal took {} ms on a fast disk; for the next {} minutes the event loop leaves"
-                            + " all fsyncs to the storage thread, which makes single writes slower",
-                    TimeUnit.NANOSECONDS.toMillis(took),
-                    TimeUnit.NANOSECONDS.toMinutes(CAUTION_NANOS));
         }
-        averageNanos += (Math.min(took, SLOW_NANOS) - averageNanos) / AVERAGED_SYNCS;
     }
 
     /** {@return whether an fsync is expected to block its caller only briefly} */
     boolean isQuick() {
         long now = time.nanoTime();
         beginSecond(now);
-        hasHung &= now - hungNanos < CAUTION_NANOS;
-        return !hasHung && isFastAndQuiet();
+        return !isCautious(now) && averageNanos < QUICK_NANOS && !isBusy();
     }
 
-    private boolean isFastAndQuiet() {
-        return averageNanos < QUICK_NANOS && Math.max(bytes, bytesBefore) < BYTES_MAX;
+    private boolean isCautious(long now) {
+        return hasHung && now - hungNanos < CAUTION_NANOS;
+    }
+
+    private boolean isBusy() {
+        return Math.max(bytes, bytesBefore) >= BYTES_MAX;
     }
 
     /** Starts a new one-second window if the current one has ended. */

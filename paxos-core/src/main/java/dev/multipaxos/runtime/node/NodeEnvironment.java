@@ -11,6 +11,7 @@ import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.journal.SyncLatency;
 import dev.multipaxos.runtime.loop.Job;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.monitoring.ListenerDispatcher;
@@ -20,11 +21,15 @@ import dev.multipaxos.runtime.store.StoreLifecycle;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /** The environment of a member that shares nothing with other members. */
 final class NodeEnvironment implements Environment {
+    private static final Logger LOG = NodeLog.of(NodeEnvironment.class);
+
     private final NodeSettings<?, ?> settings;
     private final Wiring wiring;
     private final TimeSource time;
@@ -77,9 +82,21 @@ final class NodeEnvironment implements Environment {
     @Override
     public JournalQueue journal(JournalWriter writer, Runnable wake, JournalJob.Context loop) {
         SyncLatency latency =
-                new SyncLatency(time, settings.timing().electionTimeout().toNanos() / 2);
+                new SyncLatency(time, settings.timing().electionTimeout().toNanos() / 2, this::logHang);
         journal = new JournalJob(writer, wake, onLoop(), loop, latency, meters);
         return journal;
+    }
+
+    private void logHang(long nanos) {
+        if (onLoop() == JournalJob.OnLoop.WHEN_IDLE) {
+            LOG.info(
+                    "node {}: an fsync of the journal took {} ms, because of the disk or a pause of the process. Single"
+                            + " writes are slightly slower until there has been no such stall for {} minutes, because"
+                            + " the event loop leaves all fsyncs to the storage thread",
+                    settings.node(),
+                    TimeUnit.NANOSECONDS.toMillis(nanos),
+                    SyncLatency.CAUTION_MINUTES);
+        }
     }
 
     JournalJob journal() {

@@ -21,7 +21,7 @@ public final class JournalHost implements JournalJob.Context {
                 wake,
                 JournalJob.OnLoop.NEVER,
                 new JournalHost(),
-                new SyncLatency(TimeSource.SYSTEM, 1),
+                new SyncLatency(TimeSource.SYSTEM, 1, nanos -> {}),
                 new Meters(1, TimeSource.SYSTEM));
     }
 

@@ -31,6 +31,7 @@ class JournalJobTest {
     private final WrittenJournal journal = new WrittenJournal();
     private final JournalHost host = new JournalHost();
     private final Clock clock = new Clock();
+    private final List<Long> reportedHangs = new ArrayList<>();
     private long tickets;
 
     /** A manual clock, which the simulated fsyncs advance. */
@@ -54,7 +55,7 @@ class JournalJobTest {
                 journal.mailbox::poke,
                 onLoop,
                 host,
-                new SyncLatency(clock, HANG_NANOS),
+                new SyncLatency(clock, HANG_NANOS, reportedHangs::add),
                 new Meters(1, clock));
     }
 
@@ -122,12 +123,15 @@ class JournalJobTest {
     }
 
     @Test
-    void a_stall_before_the_disk_was_measured_to_be_fast_is_no_hang() throws Exception {
+    void a_hang_counts_even_if_the_disk_was_slow_before() throws Exception {
         JournalJob job = job(OnLoop.WHEN_IDLE);
         journal.atSync = () -> clock.nanos += HANG_NANOS;
         assertThat(isWrittenOnLoop(job)).isFalse();
 
-        provesQuick(job);
+        forcesTake(100);
+        for (int i = 0; i < 100; i++) {
+            assertThat(isWrittenOnLoop(job)).isFalse();
+        }
     }
 
     @Test
@@ -141,6 +145,7 @@ class JournalJobTest {
         forcesTake(100);
         clock.nanos += TimeUnit.SECONDS.toNanos(2);
         assertThat(isWrittenOnLoop(job)).isTrue();
+        assertThat(reportedHangs).isEmpty();
     }
 
     @Test
@@ -162,6 +167,7 @@ class JournalJobTest {
         for (int i = 0; i < 100; i++) {
             assertThat(isWrittenOnLoop(job)).isFalse();
         }
+        assertThat(reportedHangs).as("only the first hang is reported").containsExactly(HANG_NANOS);
     }
 
     /** A runtime record is a journal record that is not part of the consensus protocol. */
