@@ -29,7 +29,7 @@ class StartupClassesIT {
      * The budget for the library's classes and lambdas. The JDK's classes are not counted, because they depend on its
      * version. The budget includes the periodic checks, which run before the first write only on a slow machine.
      */
-    private static final int LIBRARY_CLASSES_MAX = 1_160;
+    private static final int LIBRARY_CLASSES_MAX = 1_120;
 
     /** Starts two members, so that messages cross the network, and writes through the first one. */
     static final class Members implements StateMachine<Long, Long> {

@@ -232,10 +232,13 @@ public final class Replica {
      * @throws InvariantViolation if the input reveals a violated invariant
      */
     public void handle(Input input, Effects effects) {
+        // Each test loads a class, so the inputs of a start come first; see decision 99.
         if (input instanceof Input.Received received) {
             if (members.admits(received.from(), received.storage())) {
                 received.message().deliverTo(receiver, received.from(), effects);
             }
+        } else if (input instanceof Input.Now time) {
+            lease.onNow(time.nanos());
         } else if (input instanceof Input.Tick) {
             campaign.onTick(effects);
             quorumReads.onTick(effects);
@@ -248,6 +251,13 @@ public final class Replica {
             long before = learner.executed();
             learner.onExecuted(executed.slot());
             compaction.onExecuted(before, effects);
+        } else if (input instanceof Input.MayLead permission) {
+            onMayLead(permission.may(), effects);
+        } else if (input instanceof Input.Met met) {
+            members.meet(met.node(), met.storage());
+        } else if (input instanceof Input.ResponseTime time) {
+            members.setResponseTicks(time.ticks());
+            election.onResponseTime();
         } else if (input instanceof Input.Read read) {
             onRead(read.token(), effects);
         } else if (input instanceof Input.QuorumRead read) {
@@ -258,18 +268,12 @@ public final class Replica {
             onInstalled(installed, effects);
         } else if (input instanceof Input.Snapshotted snapshot) {
             compaction.onSnapshot(snapshot.upTo());
-        } else if (input instanceof Input.MayLead permission) {
-            onMayLead(permission.may(), effects);
-        } else if (input instanceof Input.Met met) {
-            members.meet(met.node(), met.storage());
         } else if (input instanceof Input.Change change) {
             onChange(change);
         } else if (input instanceof Input.HandOver wanted) {
             if (election.phase() == Election.Phase.LEADING) {
                 leadershipTransfer.begin(wanted.to(), wanted.except());
             }
-        } else if (input instanceof Input.Now time) {
-            lease.onNow(time.nanos());
         } else if (input instanceof Input.AwaitLeases earlier) {
             lease.onAwait(earlier.nanos());
         } else if (input instanceof Input.MayGrantLeases permission) {
@@ -282,9 +286,6 @@ public final class Replica {
             defers = defer.defers();
         } else if (input instanceof Input.Backfilling backfill) {
             reconfiguration.onBackfilling(backfill.isCopying());
-        } else if (input instanceof Input.ResponseTime time) {
-            members.setResponseTicks(time.ticks());
-            election.onResponseTime();
         } else if (input instanceof Input.PromisePending pending) {
             campaign.onPromisePending(pending.node());
         } else if (input instanceof Input.CatchUpPending pending) {

@@ -1,7 +1,6 @@
 package dev.multipaxos.wire;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.Parser;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.proto.MetadataProto;
 import java.util.List;
@@ -17,9 +16,6 @@ import org.jspecify.annotations.Nullable;
 public record HistoryDigest(long from, long upTo, long hash) {
     /** Takes the place of the digest in a message of an earlier version. */
     public static final HistoryDigest NONE = new HistoryDigest(0, 0, 0);
-
-    private static final Parser<MetadataProto.StoredHistory> PARSER =
-            HeaderFields.parser(MetadataProto.StoredHistory.parser());
 
     // The generated methods would be linked when a member first connects; see decision 99.
     @Override
@@ -49,8 +45,8 @@ public record HistoryDigest(long from, long upTo, long hash) {
      */
     public static HistoryDigest decode(long slot, Bytes metadata) throws WireException {
         try {
-            MetadataProto.StoredHistory stored =
-                    PARSER.parseFrom(metadata.array(), metadata.offset(), metadata.length());
+            MetadataProto.StoredHistory stored = HeaderFields.parser(MetadataProto.StoredHistory.parser())
+                    .parseFrom(metadata.array(), metadata.offset(), metadata.length());
             return stored.getFrom() > 0 && stored.getUpTo() == slot
                     ? new HistoryDigest(stored.getFrom(), slot, stored.getHash())
                     : new HistoryDigest(slot + 1, slot, 0);

@@ -4,7 +4,6 @@ import static com.google.protobuf.WireFormat.WIRETYPE_LENGTH_DELIMITED;
 import static com.google.protobuf.WireFormat.WIRETYPE_VARINT;
 
 import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.Parser;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.proto.CommonProto;
 import java.io.IOException;
@@ -27,9 +26,6 @@ public record Requirement(FeatureLevels levels, String refusal, boolean differs,
             CommonProto.Requirement.REFUSAL_FIELD_NUMBER << 3 | WIRETYPE_LENGTH_DELIMITED;
     private static final int DIFFERS_TAG = CommonProto.Requirement.DIFFERENT_STATE_FIELD_NUMBER << 3 | WIRETYPE_VARINT;
     private static final int STORE_TAG = CommonProto.Requirement.STORES_FIELD_NUMBER << 3 | WIRETYPE_LENGTH_DELIMITED;
-
-    private static final Parser<CommonProto.RecordedStore> STORE =
-            HeaderFields.parser(CommonProto.RecordedStore.parser());
 
     /** Creates the requirement for the data directory of a node whose state has not diverged. */
     public Requirement(FeatureLevels levels, String refusal) {
@@ -88,7 +84,8 @@ public record Requirement(FeatureLevels levels, String refusal, boolean differs,
                     case REFUSAL_TAG -> refusal = in.readStringRequireUtf8();
                     case DIFFERS_TAG -> differs = in.readBool();
                     case STORE_TAG -> {
-                        CommonProto.RecordedStore store = HeaderFields.readMessage(in, STORE);
+                        CommonProto.RecordedStore store =
+                                HeaderFields.readGenerated(in, CommonProto.RecordedStore.parser());
                         if (stores.put(store.getGroupType(), store.getDirectory()) != null) {
                             throw HeaderFields.bad("a storage's requirement has two stores for one group type");
                         }

@@ -380,9 +380,11 @@ public final class FileStorage implements DurableStorage {
                 reader = recovery.newReader();
                 return;
             }
-            index.segments().stream()
-                    .filter(segment -> !segment.header.isSubstitute())
-                    .forEach(segment -> keys.files().addSegment(segment.name, segment.header.keys()));
+            for (Segment segment : index.segments()) {
+                if (!segment.header.isSubstitute()) {
+                    keys.files().addSegment(segment.name, segment.header.keys());
+                }
+            }
             pastCache = recovery.readPastCache();
             gauge.measure();
             SegmentPreallocator made = new SegmentPreallocator(

@@ -12,11 +12,10 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.FileVisitResult;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -148,21 +147,18 @@ public record BuildFingerprint(long id, boolean isKnown) {
     }
 
     private static long ofDirectory(Path directory) throws IOException {
-        List<Path> files = new ArrayList<>();
-        Files.walkFileTree(directory, new SimpleFileVisitor<>() {
-            @Override
-            public FileVisitResult preVisitDirectory(Path nested, BasicFileAttributes attributes) {
-                return visitFile(nested, attributes);
+        List<Path> files = new ArrayList<>(List.of(directory));
+        for (int next = 0; next < files.size(); next++) {
+            if (Files.isDirectory(files.get(next), LinkOption.NOFOLLOW_LINKS)) {
+                try (DirectoryStream<Path> entries = Files.newDirectoryStream(files.get(next))) {
+                    for (Path entry : entries) {
+                        files.add(entry);
+                        if (files.size() == FILES_MAX) {
+                            throw new IOException(directory + " is on the class path, and has too many files to scan");
+                        }
+                    }
+                }
             }
-
-            @Override
-            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-                files.add(file);
-                return files.size() < FILES_MAX ? FileVisitResult.CONTINUE : FileVisitResult.TERMINATE;
-            }
-        });
-        if (files.size() == FILES_MAX) {
-            throw new IOException(directory + " is on the class path, and has too many files to scan");
         }
         long sum = 0;
         for (Path file : files) {

@@ -26,9 +26,7 @@ import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
 import dev.multipaxos.wire.stored.LogPart;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -36,8 +34,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes each request of an operator to the handler of its task. This class has the handlers that every member needs,
- * and a node or host registers the others. Only two requests need a leader: a leadership transfer, and a read barrier
+ * Passes each request of an operator to the handler of its task. A node or host supplies the handler of key rotations,
+ * and this class has the others. Only two requests need a leader: a leadership transfer, and a read barrier
  * (which waits until this node has executed all acknowledged commands). No request delays commands, because the event
  * loop does not read snapshots or the log itself. It leaves that to the background jobs that also serve lagging
  * members. Owned by the event loop.
@@ -78,12 +76,13 @@ public final class AdminService implements AdminHandler {
     private final Leadership leadership;
     private final TurnClock clock;
     private final Supplier<NodeStatus> status;
-    private final Map<Task, AdminHandler> handlers = new EnumMap<>(Task.class);
+
     private final RequestBudget requestBudget = new RequestBudget(CALLS_MAX, 0);
     private final RequestBudget barriers = new RequestBudget(CALLS_MAX, 0);
     private @Nullable CompletableFuture<Long> snapshot; // the last snapshot that an operator requested
     private long snapshotReaches;
     private Executor beforeStatus = Runnable::run;
+    private @Nullable AdminHandler keyRotation;
 
     AdminService(
             GroupConfig<?, ?> settings,
@@ -97,16 +96,11 @@ public final class AdminService implements AdminHandler {
         this.leadership = leadership;
         this.clock = clock;
         this.status = status;
-        register(Task.STATUS, this::reportStatus);
-        register(Task.TRANSFER_LEADERSHIP, this::transferLeadership);
-        register(Task.SNAPSHOT, this::ensureSnapshot);
-        register(Task.SNAPSHOT_PART, this::copySnapshot);
-        register(Task.LOG, this::copyLog);
     }
 
-    /** Sets the handler of a task. Must be called before the first frame. */
-    public void register(Task task, AdminHandler handler) {
-        handlers.put(task, handler);
+    /** Sets the handler of key rotations. Must be called before the first frame. */
+    public void rotateKeysBy(AdminHandler handler) {
+        keyRotation = handler;
     }
 
     /** Sets the executor that responds to requests for the status. Must be called before the first frame. */
@@ -116,12 +110,20 @@ public final class AdminService implements AdminHandler {
 
     @Override
     public void handle(AdminRequest request, Consumer<AdminResponse> reply) {
-        AdminHandler handler = handlers.get(request.task());
-        if (handler == null) {
-            reply.accept(AdminResponse.unsupported(
-                    request.id(), "task " + request.fields().getTaskValue()));
-        } else {
-            handler.handle(request, reply);
+        switch (request.task()) {
+            case STATUS -> reportStatus(request, reply);
+            case TRANSFER_LEADERSHIP -> transferLeadership(request, reply);
+            case SNAPSHOT -> ensureSnapshot(request, reply);
+            case SNAPSHOT_PART -> copySnapshot(request, reply);
+            case LOG -> copyLog(request, reply);
+            default -> {
+                if (request.task() == Task.ROTATE_KEYS && keyRotation != null) {
+                    keyRotation.handle(request, reply);
+                } else {
+                    reply.accept(AdminResponse.unsupported(
+                            request.id(), "task " + request.fields().getTaskValue()));
+                }
+            }
         }
     }
 

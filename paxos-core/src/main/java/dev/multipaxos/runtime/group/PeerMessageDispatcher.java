@@ -253,6 +253,7 @@ final class PeerMessageDispatcher implements PeerFrames {
     }
 
     private void dispatch(Envelope envelope, ControlMessage controlMessage) {
+        // Each test loads a class, so the messages of a start come first; see decision 99.
         int from = envelope.from();
         wasControlMessage = true;
         wasProbe = controlMessage instanceof ControlMessage.Probe || controlMessage instanceof ControlMessage.Fitness;
@@ -260,10 +261,6 @@ final class PeerMessageDispatcher implements PeerFrames {
             return;
         } else if (controlMessage instanceof ControlMessage.Probe probe) {
             parts.network().onProbe(from, probe, parts.storage().writingNanos());
-        } else if (controlMessage instanceof ControlMessage.ResponsePending pending) {
-            if (pending.isPromise() || sources.isTrusted(from)) { // Waiting for slots that are dropped would be futile.
-                parts.flow().onResponsePending(from, pending, parts.driver());
-            }
         } else if (controlMessage instanceof ControlMessage.Forward forward) {
             requests++;
             parts.forwarder()
@@ -273,10 +270,29 @@ final class PeerMessageDispatcher implements PeerFrames {
                             leadership.isLeading() && replica.isLeader(),
                             replica.leader(),
                             clock.nowNanos());
-        } else if (controlMessage instanceof ControlMessage.ForwardRefused refusal) {
-            parts.proposals().forwardRefused(refusal.id(), clock.nowNanos() + pauseNanos);
         } else if (controlMessage instanceof ControlMessage.ForwardReceipt receipt) {
             parts.proposals().onReceipt(receipt);
+        } else if (controlMessage instanceof ControlMessage.PinRequest) {
+            // The request asks whether this node has durably recorded the peer's storage id. The answer is always yes,
+            // because the frame would otherwise have been rejected.
+            parts.network().send(from, new ControlMessage.PinReply(envelope.storageId()));
+            parts.bootstrapBarrier().request(from); // This follows the response, so that the exchange ends.
+        } else if (controlMessage instanceof ControlMessage.PinReply reply) {
+            if (parts.bootstrapBarrier().agrees(from, reply)) {
+                parts.storage().noteNow(parts.bootstrapBarrier().record(), replica.promised());
+            }
+        } else if (controlMessage instanceof ControlMessage.Addresses addresses) {
+            parts.network().addresses().learnAll(addresses.contacts());
+        } else if (controlMessage instanceof ControlMessage.Fitness report) {
+            parts.leaderFitness().onReport(from, report);
+        } else if (controlMessage instanceof ControlMessage.DiskFull diskFull) {
+            admissionControl.disks().onReport(from, diskFull);
+        } else if (controlMessage instanceof ControlMessage.ResponsePending pending) {
+            if (pending.isPromise() || sources.isTrusted(from)) { // Waiting for slots that are dropped would be futile.
+                parts.flow().onResponsePending(from, pending, parts.driver());
+            }
+        } else if (controlMessage instanceof ControlMessage.ForwardRefused refusal) {
+            parts.proposals().forwardRefused(refusal.id(), clock.nowNanos() + pauseNanos);
         } else if (controlMessage instanceof ControlMessage.CommandRefused refusal) {
             parts.proposals().commandRefused(refusal);
         } else if (controlMessage instanceof ControlMessage.ReadIndex readIndex) {
@@ -292,20 +308,6 @@ final class PeerMessageDispatcher implements PeerFrames {
             leadership.leadershipTransfers().onTransferLeadership(from, wanted);
         } else if (controlMessage instanceof ControlMessage.TransferLeadershipRefused refused) {
             leadership.leadershipTransfers().onRefused(from, refused);
-            // A PinRequest asks whether this node has durably recorded the peer's storage id. The answer is always yes,
-            // because the frame would otherwise have been rejected.
-        } else if (controlMessage instanceof ControlMessage.PinRequest) {
-            parts.network().send(from, new ControlMessage.PinReply(envelope.storageId()));
-            parts.bootstrapBarrier().request(from); // This follows the response, so that the exchange ends.
-        } else if (controlMessage instanceof ControlMessage.PinReply reply
-                && parts.bootstrapBarrier().agrees(from, reply)) {
-            parts.storage().noteNow(parts.bootstrapBarrier().record(), replica.promised());
-        } else if (controlMessage instanceof ControlMessage.Addresses addresses) {
-            parts.network().addresses().learnAll(addresses.contacts());
-        } else if (controlMessage instanceof ControlMessage.Fitness report) {
-            parts.leaderFitness().onReport(from, report);
-        } else if (controlMessage instanceof ControlMessage.DiskFull diskFull) {
-            admissionControl.disks().onReport(from, diskFull);
         } else if (controlMessage instanceof ControlMessage.ReplicaDigest digest) {
             parts.divergenceDetector().onDigest(from, digest, clock.nowNanos());
         } else if (controlMessage instanceof ControlMessage.ChangeMembers wanted) {

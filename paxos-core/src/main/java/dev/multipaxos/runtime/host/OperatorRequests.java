@@ -91,12 +91,10 @@ final class OperatorRequests {
 
     /** Registers the handlers of a group that differ from those of a standalone node. */
     static void registerHandlers(AdminService group) {
-        group.register(
-                Task.ROTATE_KEYS,
-                (request, reply) -> reply.accept(new AdminResponse(
-                        request.id(),
-                        Status.QUERY_FAILED,
-                        "a group shares the storage of its host: call PaxosHost.finishKeyRotation")));
+        group.rotateKeysBy((request, reply) -> reply.accept(new AdminResponse(
+                request.id(),
+                Status.QUERY_FAILED,
+                "a group shares the storage of its host: call PaxosHost.finishKeyRotation")));
     }
 
     /** Runs the action on the loop if {@code refusal} returns null, and otherwise responds with the refusal. */

@@ -210,9 +210,13 @@ public final class LeadershipTransfers implements Deadlines.Task {
 
     /** {@return the other members that can take over} */
     List<Integer> eligible() {
-        return replica.register().members().nodes().stream()
-                .filter(node -> node != self && canTakeOver(node))
-                .toList();
+        List<Integer> eligible = new ArrayList<>();
+        for (int node : replica.register().members().nodes()) {
+            if (node != self && canTakeOver(node)) {
+                eligible.add(node);
+            }
+        }
+        return eligible;
     }
 
     /** {@return the other members that cannot take over} */

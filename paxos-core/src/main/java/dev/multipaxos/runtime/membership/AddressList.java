@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.membership;
 import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.runtime.peer.NodeIdentity;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class AddressList {
     private final NodeIdentity identity;
-    private final List<String> listed;
+    private final List<String> listed = new ArrayList<>();
     private final AddressBook addresses;
     private final AddressProbe probe;
     // The node that last responded at each listed address that no node advertises in that spelling.
@@ -25,7 +26,9 @@ final class AddressList {
 
     AddressList(NodeIdentity identity, List<String> listed, AddressBook addresses, AddressProbe probe) {
         this.identity = identity;
-        this.listed = listed.stream().map(Address::plain).toList();
+        for (String address : listed) {
+            this.listed.add(Address.plain(address));
+        }
         this.addresses = addresses;
         this.probe = probe;
     }

@@ -36,7 +36,6 @@ import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.util.Delays;
 import dev.multipaxos.util.OneLineLog;
-import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -98,7 +97,7 @@ public final class NodeRuntime<C, R> {
             throw failure;
         }
         this.assembly = group.assembly();
-        assembly.admin().register(Task.ROTATE_KEYS, new KeyRotationRequests(this::finishKeyRotation));
+        assembly.admin().rotateKeysBy(new KeyRotationRequests(this::finishKeyRotation));
         this.fileChecks = new FileChecks(settings.storage(), assembly.storage(), assembly.mailbox());
         assembly.admin().reportStatusBy(fileChecks::checkThen);
         this.loop = new NodeLoop(settings, group, environment.meters(), time, this::onLoopEnded);

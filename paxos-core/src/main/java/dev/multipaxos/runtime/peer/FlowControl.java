@@ -17,6 +17,7 @@ import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage.ResponsePending;
+import dev.multipaxos.wire.peer.PeerCodec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
@@ -145,8 +146,7 @@ public final class FlowControl implements Driver.Network {
     }
 
     private void onPromiseSent(int to, Promise chunk) {
-        int bytes =
-                frameBytes(chunk.entries().stream().map(Message.Entry::value).toList());
+        int bytes = frameBytes(PeerCodec.values(chunk));
         if (bytes <= CHEAP_BYTES_MAX) {
             return;
         }

@@ -10,6 +10,8 @@ import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.FeatureLevels;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Derives the protocol parameters from the bootstrap record and a node's settings. */
 public final class ProtocolNumbers {
@@ -24,11 +26,12 @@ public final class ProtocolNumbers {
 
     /** {@return the initial configuration} */
     public static Configuration configuration(BootstrapConfig bootstrapConfig) {
+        List<Voter> voters = new ArrayList<>();
+        for (BootstrapConfig.InitialMember member : bootstrapConfig.members()) {
+            voters.add(new Voter(member.node(), 0, member.zone()));
+        }
         return new Configuration(
-                new Quorums(bootstrapConfig.voters(), bootstrapConfig.phase1(), bootstrapConfig.phase2()),
-                bootstrapConfig.members().stream()
-                        .map(member -> new Voter(member.node(), 0, member.zone()))
-                        .toList());
+                new Quorums(bootstrapConfig.voters(), bootstrapConfig.phase1(), bootstrapConfig.phase2()), voters);
     }
 
     /**

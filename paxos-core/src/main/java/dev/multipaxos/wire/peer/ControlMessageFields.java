@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.Body;
+import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.HeaderFields;
 import dev.multipaxos.wire.HistoryDigest;
 import dev.multipaxos.wire.PeerText;
@@ -24,6 +25,7 @@ final class ControlMessageFields {
     private ControlMessageFields() {}
 
     static OutgoingHeader of(ControlMessage controlMessage) {
+        // Each test loads a class, so the messages of a start come first; see decision 99.
         if (controlMessage instanceof ControlMessage.Forward forward) {
             return new OutgoingHeader(
                     PeerHead.FORWARD_FIELD_NUMBER,
@@ -42,7 +44,30 @@ final class ControlMessageFields {
                             .setFirstRefused(receipt.firstRefused())
                             .setLastRefused(receipt.lastRefused())
                             .build());
-        } else if (controlMessage instanceof ControlMessage.ForwardRefused refused) {
+        } else if (controlMessage instanceof ControlMessage.Fitness report) {
+            return FitnessFields.of(report);
+        } else if (controlMessage instanceof ControlMessage.Probe probe) {
+            return LinkFields.of(probe);
+        } else if (controlMessage instanceof ControlMessage.PinRequest) {
+            return new OutgoingHeader(PeerHead.PIN_REQUEST_FIELD_NUMBER, PeerProto.PinRequest.getDefaultInstance());
+        } else if (controlMessage instanceof ControlMessage.PinReply reply) {
+            return new OutgoingHeader(
+                    PeerHead.PIN_REPLY_FIELD_NUMBER,
+                    PeerProto.PinReply.newBuilder()
+                            .setStorageId(reply.storageId())
+                            .build());
+        } else if (controlMessage instanceof ControlMessage.Addresses addresses) {
+            MembersProto.Contacts.Builder known = MembersProto.Contacts.newBuilder();
+            for (Contact contact : addresses.contacts()) {
+                known.addContacts(RegisterCodec.toProto(contact));
+            }
+            return new OutgoingHeader(PeerHead.CONTACTS_FIELD_NUMBER, known.build());
+        }
+        return ofCalls(controlMessage);
+    }
+
+    private static OutgoingHeader ofCalls(ControlMessage controlMessage) {
+        if (controlMessage instanceof ControlMessage.ForwardRefused refused) {
             return new OutgoingHeader(
                     PeerHead.FORWARD_REFUSED_FIELD_NUMBER,
                     PeerProto.ForwardRefused.newBuilder()
@@ -87,10 +112,6 @@ final class ControlMessageFields {
             return ServiceFields.of(request);
         } else if (controlMessage instanceof ControlMessage.ServiceResponse response) {
             return ServiceFields.of(response);
-        } else if (controlMessage instanceof ControlMessage.Fitness report) {
-            return FitnessFields.of(report);
-        } else if (controlMessage instanceof ControlMessage.Probe probe) {
-            return LinkFields.of(probe);
         } else if (controlMessage instanceof ControlMessage.ResponsePending pending) {
             return LinkFields.of(pending);
         }
@@ -121,24 +142,12 @@ final class ControlMessageFields {
                             .setHistory(digest.history().hash())
                             .setWantsResponse(digest.wantsResponse())
                             .build());
-        } else if (controlMessage instanceof ControlMessage.PinRequest) {
-            return new OutgoingHeader(PeerHead.PIN_REQUEST_FIELD_NUMBER, PeerProto.PinRequest.getDefaultInstance());
-        } else if (controlMessage instanceof ControlMessage.PinReply reply) {
-            return new OutgoingHeader(
-                    PeerHead.PIN_REPLY_FIELD_NUMBER,
-                    PeerProto.PinReply.newBuilder()
-                            .setStorageId(reply.storageId())
-                            .build());
         }
         return ofMembers(controlMessage);
     }
 
     private static OutgoingHeader ofMembers(ControlMessage controlMessage) {
-        if (controlMessage instanceof ControlMessage.Addresses addresses) {
-            MembersProto.Contacts.Builder known = MembersProto.Contacts.newBuilder();
-            addresses.contacts().forEach(contact -> known.addContacts(RegisterCodec.toProto(contact)));
-            return new OutgoingHeader(PeerHead.CONTACTS_FIELD_NUMBER, known.build());
-        } else if (controlMessage instanceof ControlMessage.ChangeMembers change) {
+        if (controlMessage instanceof ControlMessage.ChangeMembers change) {
             return new OutgoingHeader(
                     PeerHead.CHANGE_REQUEST_FIELD_NUMBER, RegisterCodec.toProto(change.changeRequest()));
         } else if (controlMessage instanceof ControlMessage.ChangeProgress change) {

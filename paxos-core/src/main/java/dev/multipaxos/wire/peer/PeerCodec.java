@@ -13,6 +13,7 @@ import dev.multipaxos.wire.Values;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.proto.PeerProto.PeerHead;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -53,8 +54,7 @@ public final class PeerCodec {
         if (message instanceof Message.Accept accept) {
             return Values.body(accept.value());
         } else if (message instanceof Message.Promise promise) {
-            return concatenated(
-                    promise.entries().stream().map(Message.Entry::value).toList());
+            return concatenated(values(promise));
         } else if (message instanceof Message.CatchUpReply reply) {
             return concatenated(reply.values());
         }
@@ -183,8 +183,21 @@ public final class PeerCodec {
         return new Envelope(0, group, from, to, 0, 0, 0);
     }
 
+    /** {@return the values of a promise, in the order of its entries} */
+    public static List<Value> values(Message.Promise promise) {
+        List<Value> values = new ArrayList<>();
+        for (Message.Entry entry : promise.entries()) {
+            values.add(entry.value());
+        }
+        return values;
+    }
+
     private static Bytes concatenated(List<Value> values) {
-        return HeaderFields.concatenated(values.stream().map(Values::body).toList());
+        List<Bytes> bodies = new ArrayList<>();
+        for (Value value : values) {
+            bodies.add(Values.body(value));
+        }
+        return HeaderFields.concatenated(bodies);
     }
 
     /** Starts a {@code PeerHead}. It is encoded by hand because it occurs in every frame. */

@@ -53,8 +53,6 @@ public final class RecordCodec {
     /** The kind number of the runtime record {@link dev.multipaxos.wire.stored.LeaseLimit}. */
     public static final int LEASE_LIMIT = RecordKind.RECORD_KIND_LEASE_LIMIT_VALUE;
 
-    private static final Parser<LeaseLimitHead> LEASE_LIMIT_HEAD = HeaderFields.parser(LeaseLimitHead.parser());
-
     /** The kind number of the runtime record {@link dev.multipaxos.wire.stored.Contacts}. */
     public static final int CONTACTS = RecordKind.RECORD_KIND_CONTACTS_VALUE;
 
@@ -282,7 +280,8 @@ public final class RecordCodec {
                 case PINNED -> peerStorageRecord(PINNED_HEAD.parseFrom(in));
                 case CONFIRMED -> bootstrapConfirmedRecord(CONFIRMED_HEAD.parseFrom(in));
                 case CONTACTS -> new Contacts(RegisterCodec.readContacts(in));
-                default -> leaseLimit(LEASE_LIMIT_HEAD.parseFrom(in));
+                default ->
+                    leaseLimit(HeaderFields.parser(LeaseLimitHead.parser()).parseFrom(in));
             };
         } catch (IOException e) {
             throw HeaderFields.invalid("record of kind " + kind, e);

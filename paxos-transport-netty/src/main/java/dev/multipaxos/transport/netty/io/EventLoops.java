@@ -36,7 +36,6 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.event.Level;
 
@@ -47,10 +46,8 @@ public final class EventLoops implements AutoCloseable {
     private static final Logger LOG = OneLineLog.of(EventLoops.class);
     private static final AtomicInteger THREADS = new AtomicInteger();
 
-    /** The paths of the native libraries in {@code netty-transport-native-epoll}, one per processor architecture. */
-    private static final List<String> EPOLL_LIBRARIES = Stream.of("x86_64", "aarch_64", "riscv64")
-            .map(processor -> "META-INF/native/libnetty_transport_native_epoll_" + processor + ".so")
-            .toList();
+    /** The architectures for which {@code netty-transport-native-epoll} has a native library. */
+    private static final List<String> EPOLL_PROCESSORS = List.of("x86_64", "aarch_64", "riscv64");
 
     private final boolean epoll;
     private final EventLoopGroup group;
@@ -123,14 +120,23 @@ public final class EventLoops implements AutoCloseable {
         }
         // Check the class path first. Netty would search the entire system for the library, which causes a warning on
         // Java 24 and later.
-        ClassLoader loader = Epoll.class.getClassLoader();
-        if (EPOLL_LIBRARIES.stream().allMatch(library -> loader.getResource(library) == null)) {
+        if (!hasEpollLibrary()) {
             return "netty-transport-native-epoll is not on the class path or module path";
         }
         return Epoll.isAvailable()
                 ? ""
                 : "native epoll is not available ("
                         + Epoll.unavailabilityCause().getMessage() + ")";
+    }
+
+    private static boolean hasEpollLibrary() {
+        ClassLoader loader = Epoll.class.getClassLoader();
+        for (String processor : EPOLL_PROCESSORS) {
+            if (loader.getResource("META-INF/native/libnetty_transport_native_epoll_" + processor + ".so") != null) {
+                return true;
+            }
+        }
+        return false;
     }
 
     public EventLoop next() {
