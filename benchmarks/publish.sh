@@ -70,9 +70,8 @@ failures() {
 }
 
 groups() {
-    set -- run --rounds=1 --warmup=3 --measure=4 --patience=90
-    run groups "$@" --steps=rest,all,kill host:groups=1000 host:groups=100 jraft:groups=100,election=5000 &&
-        run groups "$@" --steps=all "host:groups=1000,jars=$previous" jraft:groups=1000,election=5000
+    run groups run --rounds=1 --warmup=3 --measure=4 --patience=90 --steps=rest,all,kill \
+        host:groups=1000 host:groups=100 jraft:groups=100,election=5000
 }
 
 sql() {

@@ -63,7 +63,8 @@ final class LinksTable {
 
     private List<String> measured(String... steps) {
         return Stream.of(steps)
-                .filter(step -> rows.stream().anyMatch(row -> step.equals(row.get("step"))))
+                .filter(step -> rows.stream()
+                        .anyMatch(row -> step.equals(row.get("step")) && variants.contains(row.get("variant"))))
                 .toList();
     }
 

@@ -29,10 +29,6 @@ final class PreviousRelease {
         }
         add("failures", LogTables.REMOTE, "failover", "pause after the leader is killed", key("gapms"));
         add("failures", LogTables.REMOTE, "failover", "start until the first write", key("freshms"));
-        String host = "host:groups=1000";
-        add("groups", host, "all", "commands/s in 1,000 groups", LogTables.RATE);
-        add("groups", host, "all", "CPU per slot", key("cpuusslot"));
-        add("groups", host, "all", "C2's CPU time until warm", key("c2seconds"));
         addJdbc(64, "transfers/s of 64 JDBC clients", key("transfersps"));
         addJdbc(1, "p50 of one JDBC client", key("p50us"));
         return table;
