@@ -9,7 +9,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.LongStream;
 
-/** The rule that all benchmarks share: a measurement is warm if the JIT compilers used less than 5 % of its CPU time. */
+/** The rule of all benchmarks: a measurement is warm if the JIT compilers used less than 5 % of its CPU time. */
 final class Warmth {
     /** The key of the compilers' share in a row of results. */
     static final String JIT_PERCENT = "jitpercent";
