@@ -204,7 +204,14 @@ final class Diagnosis {
                     "the journal cannot be trimmed: " + (end < 0 ? obstacle : obstacle.substring(0, end)),
                     end < 0 ? "See the log of the " + noun : obstacle.substring(end + 2));
         }
-        if (storage.damaged() && !status.log().rebuilding()) {
+        if (!storage.missingMarker().isEmpty()) {
+            add(
+                    Reason.STORAGE_DAMAGED,
+                    "the file " + storage.missingMarker() + " of requireMarker is missing, so the " + noun
+                            + " may be writing to the wrong volume, and cannot restart",
+                    "Keep the " + noun + " running, and mount the volume again: it then writes its data there. Create"
+                            + " the file only if the right volume is mounted");
+        } else if (storage.damaged() && !status.log().rebuilding()) {
             add(
                     Reason.STORAGE_DAMAGED,
                     "files of the data directory were lost or corrupted, and no snapshot has replaced them yet",

@@ -164,10 +164,15 @@ public final class NodeStatus extends NodeStatusProperties {
 
         /**
          * {@return whether the running node has found lost or corrupt data that no snapshot has replaced yet} After a
-         * restart, the node would depend on other members for that data.
+         * restart, the node would depend on other members for that data. A {@link #missingMarker} counts too.
          */
         default boolean damaged() {
             return false;
+        }
+
+        /** {@return the file of {@link PaxosNode.Builder#requireMarker} if it has disappeared; otherwise empty} */
+        default String missingMarker() {
+            return "";
         }
     }
 
@@ -407,7 +412,7 @@ public final class NodeStatus extends NodeStatusProperties {
                         from.storeFullReason,
                         from.storeBlockers,
                         from.trimObstacle,
-                        from.damaged),
+                        from.damaged, from.missingMarker),
                 new LoadValues(
                         from.pendingCalls,
                         from.pendingCallsMax,
@@ -539,7 +544,7 @@ public final class NodeStatus extends NodeStatusProperties {
                 .storeFullReason(storage().storeFullReason())
                 .storeBlockers(storage().storeBlockers())
                 .trimObstacle(storage().trimObstacle())
-                .damaged(storage().damaged())
+                .damaged(storage().damaged()).missingMarker(storage().missingMarker())
                 .pendingCalls(load().pendingCalls())
                 .pendingCallsMax(load().pendingCallsMax())
                 .pendingBytes(load().pendingBytes())
@@ -778,7 +783,7 @@ public final class NodeStatus extends NodeStatusProperties {
             String storeFullReason,
             List<String> storeBlockers,
             String trimObstacle,
-            boolean damaged)
+            boolean damaged, String missingMarker)
             implements Storage {
         @Override
         public String toString() {
@@ -791,7 +796,7 @@ public final class NodeStatus extends NodeStatusProperties {
                     + (storeFullReason.isEmpty() ? "" : ", a store is full")
                     + (storeBlockers.isEmpty() ? "" : ", a store is blocked")
                     + (trimObstacle.isEmpty() ? "" : ", the journal cannot be trimmed")
-                    + (damaged ? ", damaged" : "");
+                    + (damaged ? ", damaged" : "") + (missingMarker.isEmpty() ? "" : ", the marker is missing");
         }
     }
 

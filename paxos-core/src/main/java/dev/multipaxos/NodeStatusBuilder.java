@@ -51,6 +51,7 @@ public final class NodeStatusBuilder {
     List<String> storeBlockers = List.of();
     String trimObstacle = "";
     boolean damaged;
+    String missingMarker = "";
     int pendingCalls;
     int pendingCallsMax = Limits.defaults().pendingCalls();
     long pendingBytes;
@@ -254,6 +255,12 @@ public final class NodeStatusBuilder {
     /** Sets {@link NodeStatus.Storage#trimObstacle}. The default is empty. */
     public NodeStatusBuilder trimObstacle(String trimObstacle) {
         this.trimObstacle = Objects.requireNonNull(trimObstacle, "trimObstacle");
+        return this;
+    }
+
+    /** Sets {@link NodeStatus.Storage#missingMarker}. The default is empty. */
+    public NodeStatusBuilder missingMarker(String missingMarker) {
+        this.missingMarker = Objects.requireNonNull(missingMarker, "missingMarker");
         return this;
     }
 

@@ -68,7 +68,8 @@ public interface DurableStorage extends AutoCloseable {
 
     /**
      * Allows maintenance, such as checking the free space, and may do nothing. It is called about 50 ms after the last
-     * write and then about once a second, so it must be cheap.
+     * write and then about once a second, so it must be cheap. If the writes never pause, it is called after a {@link
+     * #sync} about every two seconds. The event loop never calls it.
      */
     void idle() throws StorageException;
 

@@ -1,5 +1,8 @@
 package dev.multipaxos.util;
 
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.NoSuchFileException;
+import java.util.Objects;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -20,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The operating system's lock on a file in the directory excludes only other processes. That lock is also released
  * when this process closes any descriptor of the file. A second attempt in this process must therefore not even open
  * the file, so every attempt first reserves the directory within the process.
+ *
+ * <p>The lock is held on the file and not on its name. If another program deletes, moves or replaces the file, the
+ * directory is open to other processes until the holder calls {@link #renew}.
  */
 public final class DirectoryLock implements Closeable {
 
@@ -35,6 +41,13 @@ public final class DirectoryLock implements Closeable {
 
     private final String property;
     private @Nullable FileChannel channel; // guarded by this
+    private @Nullable Path path; // The name of the locked file; guarded by this.
+    private @Nullable Object key; // guarded by this
+
+    // The file before the last renewal stays locked, because it may have moved away together with files that are still
+    // being written. Guarded by this.
+    private @Nullable FileChannel formerChannel;
+
     private boolean isClosed; // guarded by this
 
     private DirectoryLock(String property) {
@@ -79,10 +92,7 @@ public final class DirectoryLock implements Closeable {
         }
         boolean isLocked = false;
         try {
-            Set<StandardOpenOption> options = shared
-                    ? Set.of(StandardOpenOption.READ)
-                    : Set.of(StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
-            isLocked = lock.tryLock(FileChannel.open(directory.resolve(file), options, attributes), shared);
+            isLocked = lock.tryLock(directory.resolve(file), shared, attributes);
             return isLocked ? lock : null;
         } finally {
             if (!isLocked) {
@@ -91,18 +101,72 @@ public final class DirectoryLock implements Closeable {
         }
     }
 
-    private synchronized boolean tryLock(FileChannel opened, boolean shared) throws IOException {
-        channel = opened;
+    private synchronized boolean tryLock(Path file, boolean shared, FileAttribute<?>... attributes) throws IOException {
+        Set<StandardOpenOption> options = shared
+                ? Set.of(StandardOpenOption.READ)
+                : Set.of(StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
+        FileChannel opened = FileChannel.open(file, options, attributes);
+        FileChannel unneeded = opened;
         try {
-            return opened.tryLock(0, Long.MAX_VALUE, shared) != null;
+            Object openedKey = fileKey(file);
+            if (opened.tryLock(0, Long.MAX_VALUE, shared) == null) {
+                return false;
+            }
+            unneeded = null;
+            formerChannel = channel;
+            channel = opened;
+            key = openedKey;
+            path = file;
+            return true;
         } catch (OverlappingFileLockException e) {
             // This process holds the lock without a reservation. Either the property was removed, or other code has
             // locked the file, such as an earlier version of the library. Closing the channel would release that lock.
-            channel = null;
+            unneeded = null;
             synchronized (KEPT) {
                 KEPT.add(opened);
             }
             return false;
+        } finally {
+            close(unneeded);
+        }
+    }
+
+    /** {@return whether the name of the lock file is known not to lead to the locked file} */
+    public synchronized boolean isLost() {
+        if (path == null || isClosed) {
+            return false;
+        }
+        try {
+            Object found = fileKey(path);
+            return found == null || !found.equals(key);
+        } catch (IOException e) {
+            return false; // Another process cannot reach the file either.
+        }
+    }
+
+    /**
+     * Takes an exclusive lock again if it {@linkplain #isLost is lost}.
+     *
+     * @return false if another process has locked the directory meanwhile
+     */
+    public synchronized boolean renew(FileAttribute<?>... attributes) throws IOException {
+        if (path == null || !isLost()) {
+            return true;
+        }
+        close(formerChannel); // That file may be back, and a process cannot lock a file twice.
+        return tryLock(path, false, attributes);
+    }
+
+    /**
+     * {@return the identity of the file to which a path leads; null if there is none} On a file system that does not
+     * identify its files, all files with this path are equal.
+     */
+    public static @Nullable Object fileKey(Path file) throws IOException {
+        try {
+            return Objects.requireNonNullElse(
+                    Files.readAttributes(file, BasicFileAttributes.class).fileKey(), file);
+        } catch (NoSuchFileException e) {
+            return null;
         }
     }
 
@@ -114,11 +178,16 @@ public final class DirectoryLock implements Closeable {
         }
         isClosed = true;
         try {
-            if (channel != null) {
-                channel.close();
-            }
+            close(channel);
+            close(formerChannel);
         } finally {
             System.clearProperty(property);
+        }
+    }
+
+    private static void close(@Nullable FileChannel open) throws IOException {
+        if (open != null) {
+            open.close();
         }
     }
 

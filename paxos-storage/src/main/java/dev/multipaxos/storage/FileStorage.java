@@ -1,5 +1,6 @@
 package dev.multipaxos.storage;
 
+import static dev.multipaxos.storage.directory.StorageDirectory.LOCK;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
@@ -77,7 +78,6 @@ public final class FileStorage implements DurableStorage {
     public static final int RECORD_BYTES_MAX = RecordLayout.RECORD_BYTES_MAX;
 
     private static final Logger LOG = OneLineLog.of(FileStorage.class);
-    private static final String LOCK = "LOCK";
 
     /** The time between two checks of the directory. */
     private static final long CHECK_NANOS = 2_000_000_000L;
@@ -524,7 +524,6 @@ public final class FileStorage implements DurableStorage {
         } catch (IOException | RuntimeException | Error e) {
             throw failed(e, open);
         }
-        checkFilesIfDue();
     }
 
     @Override
@@ -540,10 +539,6 @@ public final class FileStorage implements DurableStorage {
             throw failed(e, open);
         }
         idleCalls++;
-        checkFilesIfDue();
-    }
-
-    private void checkFilesIfDue() throws StorageException {
         if (background == null ? System.nanoTime() - checkedNanos >= CHECK_NANOS : idleCalls >= IDLE_CALLS_PER_CHECK) {
             checkFiles(SNAPSHOTS_PER_CHECK);
         }
@@ -557,26 +552,12 @@ public final class FileStorage implements DurableStorage {
     private void checkFiles(int snapshotsMax) throws StorageException {
         Journal open = working();
         try {
-            restoreLock();
             opened(directoryCheck).run(snapshotsMax);
-        } catch (StorageException e) {
-            failure = e;
-            throw e;
         } catch (IOException | RuntimeException | Error e) {
             throw failed(e, open);
         }
         checkedNanos = System.nanoTime();
         idleCalls = 0;
-    }
-
-    /** Locks the directory again if the lock file was deleted, because a lock on a deleted file excludes nobody. */
-    private synchronized void restoreLock() throws StorageException {
-        if (disk.hasLostLock(LOCK)) {
-            LOG.warn("{}: was deleted by another program, and is created again", disk.describe(LOCK));
-            closeQuietly(lock);
-            lock = null;
-            lock();
-        }
     }
 
     @Override
@@ -719,8 +700,7 @@ public final class FileStorage implements DurableStorage {
      * of the page cache are then unknown.
      */
     private StorageException failed(Throwable cause, Journal open) {
-        IOException why = cause instanceof IOException io ? io : new IOException(cause);
-        StorageException latched = StorageErrors.failed(open.path(), why);
+        StorageException latched = named(cause instanceof IOException io ? io : new IOException(cause), open.path());
         failure = latched;
         return latched;
     }

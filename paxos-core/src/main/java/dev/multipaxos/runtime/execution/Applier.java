@@ -125,7 +125,7 @@ public final class Applier implements Job {
     private record Install(SnapshotStore.Id id) implements Task {
         @Override
         public void run(Applier apply) {
-            apply.onInstall(id, false);
+            apply.onInstall(id);
         }
     }
 
@@ -386,6 +386,11 @@ public final class Applier implements Job {
         return isWitness() ? keptUpTo : executedUpTo;
     }
 
+    /** Lets a witness accept another snapshot of a slot whose snapshot its disk has lost. */
+    public void forgetKept(long slot) {
+        run(() -> keptUpTo = keptUpTo == slot ? slot - 1 : keptUpTo);
+    }
+
     /** {@return whether the state machine uses timers or session-end events} */
     public boolean usesEvents() {
         return snapshots.execution().usesEvents();
@@ -417,7 +422,7 @@ public final class Applier implements Job {
 
     /**
      * Declares that a snapshot that reaches this slot is only a shortcut for slots that the node can also get from a
-     * log. Such a snapshot overtakes the queued slots, and {@code restore} must read all of it.
+     * log. Such a snapshot overtakes the queued slots.
      *
      * @param slot {@link Long#MAX_VALUE} if no shortcut is expected
      */
@@ -593,7 +598,7 @@ public final class Applier implements Job {
         SnapshotStore.Id id = shortcut.get();
         if (id != null) {
             shortcut.set(null);
-            onInstall(id, true);
+            onInstall(id);
         }
     }
 
@@ -662,7 +667,7 @@ public final class Applier implements Job {
         writer.accept(captured);
     }
 
-    private void onInstall(SnapshotStore.Id id, boolean isShortcut) {
+    private void onInstall(SnapshotStore.Id id) {
         boolean isKept = isWitness() && id.slot() > keptUpTo;
         if (id.slot() <= executed && !isKept) {
             mailbox.add(new NotInstalled(id));
@@ -676,7 +681,7 @@ public final class Applier implements Job {
                 mailbox.add(new Kept(restored));
                 return;
             }
-            restored = isShortcut ? snapshots.restoreWhole(id) : snapshots.restore(id);
+            restored = snapshots.restore(id);
         } catch (StorageException e) {
             LOG.warn("a snapshot cannot be used, so the state machine is unchanged: {}", e.getMessage());
             mailbox.add(new NotInstalled(id));

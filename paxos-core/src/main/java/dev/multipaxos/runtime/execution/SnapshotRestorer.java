@@ -58,42 +58,6 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
     }
 
     /**
-     * Works like {@link #restore}, for a node that can also get the state from a log. If the state machine leaves bytes
-     * unread and cannot reproduce them, the snapshot is discarded and the restore fails, because the state may be
-     * incomplete.
-     */
-    Restored restoreWhole(SnapshotStore.Id id) throws StorageException {
-        Restored restored = tryOut(id, () -> true);
-        if (restored.unreadBytes() > 0 && !isReproduced(id, restored.header())) {
-            dismiss(id, false);
-            throw new IllegalStateException("`restore` has not read the last " + restored.unreadBytes() + " of the "
-                    + id.bytes() + " bytes of another member's snapshot of slot " + id.slot()
-                    + ", so the state may be incomplete. Start the node again with a new state machine: it then"
-                    + " catches up from the log instead. To prevent this, make `restore` read to the end of the"
-                    + " stream");
-        }
-        settle(id);
-        return new Restored(restored.header(), 0);
-    }
-
-    /** {@return whether a snapshot of the restored state equals the original, which proves that nothing is missing} */
-    private boolean isReproduced(SnapshotStore.Id id, SnapshotPart.Header header) {
-        CheckedOutputStream out = new CheckedOutputStream(OutputStream.nullOutputStream(), new CRC32C());
-        try {
-            CapturedState state = execution.capture(id.slot());
-            try {
-                state.writeTo(out, bootstrapConfig, header.writtenMillis());
-            } finally {
-                state.release();
-            }
-        } catch (IOException | RuntimeException e) {
-            LOG.warn("the state that was restored from the snapshot of slot {} cannot be written", id.slot(), e);
-            return false;
-        }
-        return (int) out.getChecksum().getValue() == id.checksum();
-    }
-
-    /**
      * Verifies and promotes a snapshot without restoring it.
      *
      * @return the snapshot's header
@@ -148,9 +112,9 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
                 LOG.warn(
                         "`restore` has not read the last {} of the {} bytes of the snapshot of slot {}. If"
                                 + " the restored state lacks their contents, correct `restore` and start the node"
-                                + " again: until then the node keeps the log and the previous snapshot, as far as"
-                                + " Retention.unverifiedSnapshotLogBytes allows. If the state is complete, make `restore` read to"
-                                + " the end of the stream",
+                                + " again: until then the node keeps the data from which it can restore the state, as far"
+                                + " as Retention.unverifiedSnapshotLogBytes allows. If the state is complete, make"
+                                + " `restore` read to the end of the stream",
                         restored.unreadBytes(),
                         id.bytes(),
                         id.slot());
@@ -177,7 +141,7 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
             StorageException failure = in.failure();
             if (failure == null) {
                 IllegalStateException refusal =
-                        refused(id, in.position(), dispensable.getAsBoolean() && dismiss(id, true), e);
+                        refused(id, in.position(), dispensable.getAsBoolean() && dismiss(id), e);
                 if (e instanceof Error error && !(e instanceof VirtualMachineError)) {
                     LOG.error("{}", refusal.getMessage());
                     throw error;
@@ -195,9 +159,9 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
      * Discards the snapshot. A failure to discard it is only logged, so that the caller still learns that the state
      * machine is partly restored. After such a failure, the snapshot may remain stored as an unverified snapshot.
      */
-    private boolean dismiss(SnapshotStore.Id id, boolean failed) {
+    private boolean dismiss(SnapshotStore.Id id) {
         try {
-            return store.dismiss(id, failed);
+            return store.dismiss(id, true);
         } catch (StorageException e) {
             LOG.warn(
                     "could not record durably that `restore` fails on the snapshot of slot {}; the next"

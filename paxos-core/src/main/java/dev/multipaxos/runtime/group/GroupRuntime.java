@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.group;
 
+import dev.multipaxos.runtime.journal.VolumeMarker;
 import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
@@ -102,6 +103,7 @@ public final class GroupRuntime<C, R> {
 
     private final Callbacks callbacks;
     private final Meters meters;
+    private final VolumeMarker marker;
     private final @Nullable StoreMonitor stores; // null for a hosted group, because its host monitors all stores
     private final @Nullable WorkProblems workProblems; // null for a hosted group; its host uses that of the catalog
     private final RequestBudget requestBudget;
@@ -133,6 +135,7 @@ public final class GroupRuntime<C, R> {
         this.stores = environment.isHosted()
                 ? null
                 : new StoreMonitor(settings.storage(), callbacks::execute, time::nanoTime);
+        this.marker = new VolumeMarker(environment.isHosted() ? null : settings.options().requireMarker);
         this.workProblems = environment.isHosted() ? null : new WorkProblems();
     }
 
@@ -549,6 +552,7 @@ public final class GroupRuntime<C, R> {
         if (stores != null && settings.stateMachine() instanceof StoreReporter reporter) {
             stores.addTo(status, List.of(List.of(reporter)));
         }
+        String missingMarker = why == null ? marker.missing(callbacks::execute) : "";
         return status.node(settings.node())
                 .group(settings.group())
                 .role(why == null ? view.role() : Role.STOPPED)
@@ -563,7 +567,7 @@ public final class GroupRuntime<C, R> {
                 .lag(Duration.ofNanos(lags ? assembly.fitnessReports().lagNanos() : 0))
                 .logTime(Instant.ofEpochMilli(assembly.execution().logTimeMillis()))
                 .rebuilding(why == null && lacksData())
-                .damaged(why == null && assembly.snapshots().isDamaged())
+                .damaged((why == null && assembly.snapshots().isDamaged()) || !missingMarker.isEmpty()).missingMarker(missingMarker)
                 .cursors(cursors())
                 .workProblems(workProblems == null ? List.of() : workProblems.describe())
                 .snapshotSlot(snapshot.slot())
@@ -614,6 +618,10 @@ public final class GroupRuntime<C, R> {
                                 : identity.bootstrapConfig().origin().text())
                 .failure(why == null ? null : why.cause())
                 .build();
+    }
+
+    public VolumeMarker marker() {
+        return marker;
     }
 
     /** {@return the value of {@link NodeStatus.Storage#trimObstacle}, given the end of the journal and its disk} */

@@ -336,7 +336,7 @@ final class PeerMessageDispatcher implements PeerFrames {
             parts.transfers().onGone(from, gone);
         } else if (controlMessage instanceof ControlMessage.SnapshotWanted wanted
                 && (!parts.snapshots().distrustsRestore() || parts.network().isWitness(from))) {
-            parts.transfers().onWanted(from, wanted.fromSlot());
+            parts.transfers().onWanted(from, wanted.fromSlot(), parts.network().isWitness(from));
         }
     }
 }

@@ -36,7 +36,7 @@ final class WitnessSnapshotRequester {
 
     private void requestIfDue(long nowNanos) {
         long fromSlot = snapshots.missing();
-        long interval = snapshots.isAwaitedByHost() ? URGENT_INTERVAL_NANOS : REQUEST_INTERVAL_NANOS;
+        long interval = snapshots.isAwaitedUrgently() ? URGENT_INTERVAL_NANOS : REQUEST_INTERVAL_NANOS;
         int leader = replica.leader();
         if (fromSlot == 0 || leader == 0 || !network.supports(leader, FeatureLevels.MEMBERS)) {
             return;

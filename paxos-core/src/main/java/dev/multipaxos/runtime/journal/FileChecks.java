@@ -18,12 +18,14 @@ public final class FileChecks {
     private static final int WAITING_MAX = 64;
 
     private final DurableStorage storage;
+    private final VolumeMarker marker;
     private final JournalQueue journal;
     private final Mailbox<?> mailbox;
     private final List<Runnable> waiting = new ArrayList<>();
 
-    public FileChecks(DurableStorage storage, JournalQueue journal, Mailbox<?> mailbox) {
+    public FileChecks(DurableStorage storage, VolumeMarker marker, JournalQueue journal, Mailbox<?> mailbox) {
         this.storage = storage;
+        this.marker = marker;
         this.journal = journal;
         this.mailbox = mailbox;
     }
@@ -46,11 +48,11 @@ public final class FileChecks {
             return;
         }
         waiting.add(action);
-        journal.addSlowTask(() -> {
+        journal.submitOffLoop(() -> {
             storage.checkFiles();
+            marker.check();
             journal.writer().pollSpace(); // Frequent checks keep the journal from becoming idle, which also polls.
             mailbox.add(loop -> waiting.remove(0).run());
         });
-        journal.flush();
     }
 }

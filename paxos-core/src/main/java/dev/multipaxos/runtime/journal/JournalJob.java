@@ -70,6 +70,9 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
     /** The interval between two checks of the free space while the journal is idle. */
     private static final long SPACE_CHECK_MILLIS = 1_000;
 
+    /** While the writes never pause, the storage still gets its maintenance at this interval. */
+    public static final long MAINTENANCE_NANOS = 2_000_000_000;
+
     /**
      * The largest backlog that the loop writes itself. A larger backlog takes too long to copy and sync. The limit does
      * not apply with {@link OnLoop#ALWAYS}.
@@ -92,6 +95,7 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
     private final List<Task> taken = new ArrayList<>();
     private volatile boolean idle = true; // there was no write since the storage was last notified that it is idle
     private boolean quiet = true; // the loop has not written since the journal thread's last check
+    private long maintainedNanos; // when the storage was last notified
     private boolean broken; // the journal thread has failed and left its write incomplete
 
     private volatile long writingSinceNanos; // 0 if no write is in progress
@@ -118,6 +122,7 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
         this.context = context;
         this.pace = pace;
         this.meters = meters;
+        this.maintainedNanos = pace.now();
         this.syncRequest = writer::requestSync;
     }
 
@@ -156,6 +161,16 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
     void addSlowTask(Task task) {
         tasks.add(task);
         hasSlowTask = true;
+    }
+
+    /** Later records may overtake the task, if the loop writes them. */
+    @Override
+    void submitOffLoop(Task task) {
+        if (onLoop == OnLoop.ALWAYS) {
+            flush();
+        }
+        tasks.add(task);
+        push();
     }
 
     /**
@@ -260,6 +275,9 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
             } else {
                 wakeLoopIf(writer.syncAll());
             }
+            if (more && failure == null && pace.now() - maintainedNanos >= MAINTENANCE_NANOS) {
+                idle();
+            }
         } catch (StorageException | RuntimeException | Error e) {
             broken = true; // the loop may run a little longer, and must not write
             throw e;
@@ -333,6 +351,7 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
         writingSinceNanos = pace.now() | 1;
         wakeLoopIf(writer.syncAll());
         writer.idle();
+        maintainedNanos = pace.now();
         writingSinceNanos = 0;
         idle = true;
     }

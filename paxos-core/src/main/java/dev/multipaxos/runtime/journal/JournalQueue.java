@@ -39,6 +39,12 @@ public abstract class JournalQueue implements Driver.Journal {
     /** Queues an operation that may take longer than appending a record. */
     abstract void addSlowTask(Task task);
 
+    /** Submits the queued tasks, and one more that must not run on the event loop. */
+    void submitOffLoop(Task task) {
+        addSlowTask(task);
+        flush();
+    }
+
     /** Queues a request to sync all earlier records. */
     abstract void addSyncRequest();
 

@@ -186,7 +186,7 @@ public final class StatusText {
                 .storeFullReason(fields.text("storeFullReason", storage.storeFullReason()))
                 .storeBlockers(fields.texts("storeBlocker", storage.storeBlockers()))
                 .trimObstacle(fields.text("trimObstacle", storage.trimObstacle()))
-                .damaged(fields.flag("damaged", storage.damaged()))
+                .damaged(fields.flag("damaged", storage.damaged())).missingMarker(fields.optional("missingMarker", storage.missingMarker()))
                 .connected(fields.ids("connected", peers.connected()))
                 .roundTrips(nanos(fields, "roundTripNanos", peers.roundTrips()))
                 .lags(nanos(fields, "peerLagNanos", peers.lags()))

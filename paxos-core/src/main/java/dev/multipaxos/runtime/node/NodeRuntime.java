@@ -98,7 +98,7 @@ public final class NodeRuntime<C, R> {
         }
         this.assembly = group.assembly();
         assembly.admin().rotateKeysBy(new KeyRotationRequests(this::finishKeyRotation));
-        this.fileChecks = new FileChecks(settings.storage(), assembly.storage(), assembly.mailbox());
+        this.fileChecks = new FileChecks(settings.storage(), group.marker(), assembly.storage(), assembly.mailbox());
         assembly.admin().reportStatusBy(fileChecks::checkThen);
         this.loop = new NodeLoop(settings, group, environment.meters(), time, this::onLoopEnded);
         this.threads = new NodeThreads(

@@ -179,7 +179,12 @@ public final class JournalTrim {
     /** Records a new snapshot. Its size is an estimate for the next snapshot that is sent to a member. */
     void taken(SnapshotStore.Id id) {
         snapshotBytes = id.bytes();
-        discardedUpTo = Math.min(discardedUpTo, id.slot() - 1);
+        replaced(id.slot());
+    }
+
+    /** Records that a snapshot of this slot exists, even if an earlier one of the same slot was deleted. */
+    void replaced(long slot) {
+        discardedUpTo = Math.min(discardedUpTo, slot - 1);
     }
 
     /** Records that the snapshots up to a slot are being deleted. */

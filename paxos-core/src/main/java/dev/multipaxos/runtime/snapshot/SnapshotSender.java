@@ -131,11 +131,10 @@ final class SnapshotSender {
 
     /**
      * Offers a witness or a lagging member a snapshot that covers this slot. The snapshot may be unverified, and this
-     * node keeps its fallback. A standalone node takes no snapshot for the request, because it will eventually take one
-     * anyway. A group on a host does take one, because waiting is costly there: until a witness has the snapshot, every
-     * compaction of the journal on the witness's host must copy the group's log.
+     * node keeps its fallback. If there is no such snapshot, this node takes one, except for a lagging standalone
+     * node, which gets the log instead.
      */
-    void onWanted(int to, long fromSlot) {
+    void onWanted(int to, long fromSlot, boolean isWitness) {
         try {
             SnapshotStore.Id id = store.onTrial(group);
             if (id == null) {
@@ -143,11 +142,14 @@ final class SnapshotSender {
             }
             if (id != null && id.slot() >= fromSlot) {
                 offer(to, id);
-            } else if (HostedSnapshots.isHosted(store)) {
-                host.takeSnapshot(false);
+            } else if (isWitness || HostedSnapshots.isHosted(store)) {
+                host.takeUnverifiedSnapshot();
             }
         } catch (StorageException e) {
             LOG.debug("node {} has no snapshot that it could send: {}", self, e.getMessage());
+            if (isWitness) {
+                host.takeSnapshot(true);
+            }
         }
     }
 

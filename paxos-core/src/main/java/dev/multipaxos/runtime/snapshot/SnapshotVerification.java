@@ -104,6 +104,11 @@ final class SnapshotVerification {
         isOn = false;
     }
 
+    /** Ends the verification period because a witness needs a snapshot, which the period would prevent. */
+    void endForWitness() {
+        end("a witness needs a snapshot");
+    }
+
     /** Ends the verification period because disk space is low. */
     void endForLowSpace() {
         end("disk space is low");

@@ -91,7 +91,7 @@ public final class Snapshots implements Deadlines.Task {
     private boolean
             // Whether this node is a witness and awaits a member's snapshot that covers this node's log.
             awaitsMemberSnapshot;
-    private long awaitedSlot; // On a host, the slot that the snapshot for this witness must reach.
+    private long awaitedSlot; // The slot that this witness needs for a repair, or for the compaction of a host.
     private long startPosition; // The journal position when the last attempt began.
     private long startApplyNanos; // The total apply time when the last attempt began.
     private long dueAtSlot = Long.MAX_VALUE; // A snapshot is due as soon as this slot is executed.
@@ -162,6 +162,7 @@ public final class Snapshots implements Deadlines.Task {
         snapshotVerification.endIfLong(journal.position());
         settle();
         if (repair.startIfDue(taking, nowNanos)) {
+            awaitedSlot = apply.executedUpTo(); // An older snapshot does not replace the lost slots.
             begin();
         }
         long every = retention.snapshotEveryBytes();
@@ -407,6 +408,17 @@ public final class Snapshots implements Deadlines.Task {
         }
     }
 
+    /** Works like {@link #want}, but keeps the fallback, unless that prevents the snapshot. */
+    void wantUnverified() {
+        if (!taking && !repair.isRebuilding() && !repair.isPaused(deadlines.nowNanos())) {
+            if (isPartial) {
+                snapshotVerification.endForWitness();
+            }
+            wanted = true;
+            begin();
+        }
+    }
+
     /** Handles corruption of the journal below a position. */
     public void onJournalDamaged(long upTo) {
         if (repair.onJournalDamaged(upTo)) {
@@ -423,6 +435,9 @@ public final class Snapshots implements Deadlines.Task {
     public void onSnapshotDamaged(long slot) {
         if (slot == view.slot()) {
             trim.discarded(slot);
+            if (apply.isWitness()) {
+                apply.forgetKept(slot);
+            }
         }
         boolean isUnverified = slot > trim.snapshotSlot();
         if (isUnverified) {
@@ -452,14 +467,12 @@ public final class Snapshots implements Deadlines.Task {
      * snapshot}
      */
     public long missing() {
-        return awaitsMemberSnapshot ? Math.max(view.slot() + 1, awaitedSlot) : 0;
+        return awaitsMemberSnapshot ? Math.max(availableSlot() + 1, awaitedSlot) : 0;
     }
 
-    /**
-     * {@return whether the compaction of a host's journal is waiting for the {@linkplain #missing missing} snapshot}
-     */
-    public boolean isAwaitedByHost() {
-        return awaitsMemberSnapshot && awaitedSlot > view.slot();
+    /** {@return whether a repair or a host's compaction waits for the {@linkplain #missing missing} snapshot} */
+    public boolean isAwaitedUrgently() {
+        return awaitsMemberSnapshot && awaitedSlot > availableSlot();
     }
 
     private void begin() {
@@ -592,6 +605,9 @@ public final class Snapshots implements Deadlines.Task {
             isPartial = installed.unreadBytes() > 0;
             distrustsRestore = isPartial;
             snapshotVerification.restored(!isPartial, startPosition);
+            if (apply.isWitness()) {
+                endWaitIfCovered();
+            }
         }
         trim.trim();
         notifier.accept(listener -> listener.snapshotInstalled(installed.slot()));
@@ -599,13 +615,20 @@ public final class Snapshots implements Deadlines.Task {
 
     /** Records that this witness has stored a member's snapshot, which covers the log up to the snapshot's slot. */
     public void onKept(View kept) {
-        awaitsMemberSnapshot = false;
         view = kept;
+        trim.replaced(kept.slot());
         trim.coveredBySnapshot(kept.slot(), startPosition);
         startPosition = journal.position();
-        repair.succeeded();
+        endWaitIfCovered();
         overdue.met(); // The leader's snapshot may end a little before the slot that this witness had reached.
         notifier.accept(listener -> listener.snapshotKept(kept.slot()));
+    }
+
+    private void endWaitIfCovered() {
+        if (view.slot() >= awaitedSlot) {
+            awaitsMemberSnapshot = false;
+            repair.succeeded();
+        }
     }
 
     /**

@@ -22,6 +22,11 @@ interface TransferContext {
      */
     void takeSnapshot(boolean again);
 
+    /** Requests a snapshot for a member that also accepts an unverified one, so that this node keeps its fallback. */
+    default void takeUnverifiedSnapshot() {
+        takeSnapshot(false);
+    }
+
     /**
      * Restores the state machine from a snapshot. The result is reported to {@link TransferJob#installed} or {@link
      * TransferJob#notInstalled}.

@@ -70,6 +70,14 @@ public final class TransferJob implements Job, LogReader.Transfers {
         }
     }
 
+    /** A member has asked for a snapshot, which may be unverified, and none is recent enough. */
+    record WantedUnverified() implements LoopEvent<SnapshotEvents> {
+        @Override
+        public void deliverTo(SnapshotEvents loop) {
+            loop.snapshots().wantUnverified();
+        }
+    }
+
     /** A backup no longer needs the log. */
     private record LogReleased() implements LoopEvent<SnapshotEvents> {
         @Override
@@ -204,6 +212,11 @@ public final class TransferJob implements Job, LogReader.Transfers {
         }
 
         @Override
+        public void takeUnverifiedSnapshot() {
+            mailbox.add(new WantedUnverified());
+        }
+
+        @Override
         public void takeSnapshot(boolean again) {
             if (again) {
                 retry.begin(time.nanoTime());
@@ -270,8 +283,8 @@ public final class TransferJob implements Job, LogReader.Transfers {
     }
 
     /** Handles the request of a witness or a lagging member for a snapshot that covers a slot. */
-    public void onWanted(int from, long fromSlot) {
-        offer(now -> sender.onWanted(from, fromSlot));
+    public void onWanted(int from, long fromSlot, boolean isWitness) {
+        offer(now -> sender.onWanted(from, fromSlot, isWitness));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.multipaxos.storage.directory;
 
+import java.util.Objects;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.storage.disk.Disk;
 import dev.multipaxos.storage.disk.DiskFile;
@@ -82,8 +83,9 @@ public final class SegmentPreallocator {
      * @param bytes the size of the file; this size has already been made durable
      * @param usedBefore true if the file is a recycled segment; false if it has been filled with zeros and fsynced
      * @param file the open file
+     * @param key the {@linkplain Disk#fileKey key} of that file
      */
-    public record Spare(long segment, int bytes, boolean usedBefore, DiskFile file) {
+    public record Spare(long segment, int bytes, boolean usedBefore, DiskFile file, @Nullable Object key) {
         public String name() {
             return Segment.name(segment);
         }
@@ -274,7 +276,7 @@ public final class SegmentPreallocator {
         made(false);
         DiskFile reserved = diskReserve.become(Segment.name(segment), bytesMin);
         if (reserved != null) {
-            return new Spare(segment, Math.toIntExact(reserved.size()), false, reserved);
+            return new Spare(segment, Math.toIntExact(reserved.size()), false, reserved, disk.fileKey(Segment.name(segment)));
         } else if (full != null) {
             throw full;
         }
@@ -295,7 +297,9 @@ public final class SegmentPreallocator {
         String name = Segment.name(segment);
         DiskFile file = disk.create(name);
         boolean done = false;
+        Object key;
         try {
+            key = disk.fileKey(name);
             if (Writes.preallocate(disk, name, file, size, () -> closing)) {
                 file.sync(true);
                 disk.syncDirectory();
@@ -306,7 +310,7 @@ public final class SegmentPreallocator {
                 discard(name, file);
             }
         }
-        return done ? new Spare(segment, size, false, file) : null;
+        return done ? new Spare(segment, size, false, file, key) : null;
     }
 
     /**
@@ -333,12 +337,13 @@ public final class SegmentPreallocator {
             // name.
             disk.syncDirectory();
             file = disk.open(name, true);
+            Object key = disk.fileKey(name);
             Writes.all(file, SegmentHeader.waiting(identityFile, segment, bytes).encode(), 0);
             file.sync(false);
             disk.rename(name, finished);
             name = finished;
             disk.syncDirectory();
-            keep(new Spare(segment, bytes, true, file));
+            keep(new Spare(segment, bytes, true, file, key));
             return true;
         } catch (IOException e) {
             LOG.warn("{}: this trimmed segment could not be recycled, and is deleted", disk.describe(trimmed), e);
@@ -382,7 +387,7 @@ public final class SegmentPreallocator {
         }
     }
 
-    /** Forgets the spares that another program has deleted or shortened. Called by the storage thread. */
+    /** Forgets the spares that another program has deleted, shortened or replaced. Called by the storage thread. */
     public void dropLostSpares() {
         List<Spare> spares;
         synchronized (this) {
@@ -390,7 +395,7 @@ public final class SegmentPreallocator {
         }
         for (Spare spare : spares) {
             try {
-                if (size(spare.name()) < spare.bytes()) {
+                if (size(spare.name()) < spare.bytes() || !Objects.equals(spare.key(), disk.fileKey(spare.name()))) {
                     synchronized (this) {
                         ready.remove(spare);
                     }

@@ -46,6 +46,9 @@ import org.slf4j.Logger;
  * <p><b>Opening</b> validates the directory before any file is modified.
  */
 public final class StorageDirectory {
+    /** The name of the lock file. */
+    public static final String LOCK = "LOCK";
+
     private static final int STARTUP_SEGMENT_BYTES = 8 << 20;
 
     /** The error text for a segment for which {@link #isOmitted} is true. */
@@ -158,6 +161,10 @@ public final class StorageDirectory {
         if (listed.storageId() != found.storageId()) {
             throw StorageErrors.damaged(
                     disk.describe(Manifest.FILE), "it belongs to a different storage than " + IdentityFile.FILE);
+        }
+        String abandoned = findAbandoned(disk, names, listed, found);
+        if (abandoned != null) {
+            throw StorageErrors.abandoned(disk.describe(abandoned));
         }
         boolean trimUnfinished = checkSegments(names, listed, found);
         List<String> journal = new ArrayList<>();
@@ -280,6 +287,7 @@ public final class StorageDirectory {
 
     /** Durably replaces the manifest and adds the current bounds to it, even on a full disk. */
     public void replaceManifest(Manifest next) throws IOException {
+        checkNotTakenOver();
         write(next.bounded(bounds.of(next, 0, 0)));
     }
 
@@ -315,13 +323,27 @@ public final class StorageDirectory {
             LOG.debug("{}: the metadata files could not be checked", path(), e); // The next check tries again.
             return;
         }
+        checkIsOwn(listed);
+        restore(listed, identity, new ClosedFile(owner(), manifest()));
+    }
+
+    /**
+     * Throws if the lock file was lost, and another process has opened the directory. Such a process raises the boot
+     * count before it reads the journal. If this method returns, it therefore finds all records that are durable now.
+     */
+    public void checkNotTakenOver() throws IOException {
+        if (disk.hasLostLock(LOCK)) {
+            checkIsOwn(manifestFile(disk).readUnlessLost());
+        }
+    }
+
+    private void checkIsOwn(RedundantFile.@Nullable Content listed) throws StorageException {
         Manifest found = listed == null ? null : Manifest.decode(listed);
         if (found != null
                 && (found.storageId() != owner().storageId()
                         || found.bootCount() > manifest().bootCount())) {
             throw StorageErrors.takenOver(path());
         }
-        restore(listed, identity, new ClosedFile(owner(), manifest()));
     }
 
     private void restore(
@@ -450,6 +472,26 @@ public final class StorageDirectory {
         return unlisted.stream()
                 .anyMatch(header ->
                         header.logicalStart() <= listed.start() && there.contains(Segment.name(header.segment())));
+    }
+
+    /**
+     * {@return an {@linkplain SegmentHeader#abandon abandoned} segment whose successor the manifest does not know; null
+     * if there is none} The journal then continues in another directory.
+     */
+    public static @Nullable String findAbandoned(Disk disk, List<String> names, Manifest listed, IdentityFile found)
+            throws IOException {
+        Set<String> sealed = listed.names();
+        sealed.remove(Segment.name(listed.segments().get(listed.segments().size() - 1)));
+        for (String name : names) {
+            if (Segment.isName(name) && !sealed.contains(name)) {
+                try (DiskFile file = Segment.open(disk, name)) {
+                    if (SegmentHeader.isAbandoned(file) && !isTrimmed(disk, name, Set.copyOf(names), listed, found)) {
+                        return name;
+                    }
+                }
+            }
+        }
+        return null;
     }
 
     /** {@return whether an unlisted file is a segment that the manifest should list} */

@@ -124,13 +124,36 @@ public interface Disk {
     boolean isLocked(String name) throws IOException;
 
     /**
-     * Checks whether the lock file of a locked directory was deleted.
+     * Checks whether the lock file of a locked directory was deleted, moved or replaced.
      *
      * @param name the lock file
-     * @return true only if the file is known to be missing
+     * @return true if the name no longer leads to a file that is locked
      */
     default boolean hasLostLock(String name) {
         return false;
+    }
+
+    /**
+     * Extends the lock to the file to which the name leads now, and creates that file if it is missing.
+     *
+     * @param name the lock file
+     * @return false if another process has locked that file
+     * @throws IOException if an I/O error occurs
+     */
+    default boolean renewLock(String name) throws IOException {
+        return !hasLostLock(name);
+    }
+
+    /**
+     * Identifies the file to which a name leads. No other file gets an equal key while that file is open. The default
+     * is for a disk on which no other program replaces files.
+     *
+     * @param name the file name
+     * @return the key, or null if the file is missing
+     * @throws IOException if an I/O error occurs
+     */
+    default @Nullable Object fileKey(String name) throws IOException {
+        return list().contains(name) ? name : null;
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.multipaxos.storage.disk;
 
+import java.util.Objects;
 import dev.multipaxos.util.DirectoryLock;
 import java.io.Closeable;
 import java.io.File;
@@ -32,6 +33,7 @@ public final class FileSystemDisk implements Disk {
     private static final int PIECE_BYTES = 256 * 1024;
 
     private final Path directory;
+    private volatile @Nullable DirectoryLock held;
 
     /** Null until first needed, because computing it reads the mount table. */
     private @Nullable Boolean suitsDirectWrites; // guarded by this
@@ -162,7 +164,11 @@ public final class FileSystemDisk implements Disk {
 
     @Override
     public @Nullable Closeable lock(String name) throws IOException {
-        return DirectoryLock.exclusive(directory, name);
+        DirectoryLock taken = DirectoryLock.exclusive(directory, name);
+        if (taken != null) {
+            held = taken;
+        }
+        return taken;
     }
 
     @Override
@@ -174,7 +180,18 @@ public final class FileSystemDisk implements Disk {
 
     @Override
     public boolean hasLostLock(String name) {
-        return Files.isDirectory(directory) && Files.notExists(directory.resolve(name));
+        DirectoryLock lock = held;
+        return lock != null && lock.isLost();
+    }
+
+    @Override
+    public boolean renewLock(String name) throws IOException {
+        return Objects.requireNonNull(held, "not locked").renew();
+    }
+
+    @Override
+    public @Nullable Object fileKey(String name) throws IOException {
+        return DirectoryLock.fileKey(directory.resolve(name));
     }
 
     @Override

@@ -46,9 +46,10 @@ public record SegmentHeader(
         boolean usedBefore,
         SegmentKeys keys) {
 
-    /** The highest supported format, used for encrypted segments. Unencrypted segments use format 1. */
-    static final int FORMAT = 2;
+    /** The highest supported format. It has the layout of format 2, and marks a segment as abandoned. */
+    static final int FORMAT = 3;
 
+    private static final int FORMAT_ENCRYPTED = 2;
     private static final int FORMAT_PLAIN = 1;
     public static final int COPY_BYTES = 4096;
 
@@ -58,7 +59,7 @@ public record SegmentHeader(
     private static final long MAGIC = 0x314D47455358504DL; // "MPXSEGM1" in the file
     private static final int CRC_AT = 80;
     private static final int KEYS_AT = 84;
-    private static final int PAGE_CRC_AT = COPY_BYTES - 4; // Only encrypted segments have this CRC.
+    private static final int PAGE_CRC_AT = COPY_BYTES - 4; // Format 1 lacks this CRC.
 
     /** {@return the size rounded up to whole pages} */
     public static int roundUp(long bytes) {
@@ -118,9 +119,11 @@ public record SegmentHeader(
 
     /** {@return the two pages of the header} */
     public ByteBuffer encode() {
+        return encode((short) (keys.equals(SegmentKeys.NONE) ? FORMAT_PLAIN : FORMAT_ENCRYPTED));
+    }
+
+    private ByteBuffer encode(short format) {
         ByteBuffer pages = ByteBuffer.allocate(BYTES).order(ByteOrder.LITTLE_ENDIAN);
-        boolean isPlain = keys.equals(SegmentKeys.NONE);
-        short format = (short) (isPlain ? FORMAT_PLAIN : FORMAT);
         for (int at = 0; at < BYTES; at += COPY_BYTES) {
             pages.position(at);
             pages.putLong(MAGIC).putShort(format).putShort(format).putInt(node);
@@ -128,7 +131,7 @@ public record SegmentHeader(
             pages.putLong(previousSegment).putLong(firstBatch);
             pages.putInt(previousEnd).putInt(previousCrc).putInt(bytes).putInt(usedBefore ? 1 : 0);
             pages.putInt(crc(pages, at, CRC_AT));
-            if (!isPlain) {
+            if (format != FORMAT_PLAIN) {
                 keys.write(pages);
                 pages.putInt(at + PAGE_CRC_AT, crc(pages, at, PAGE_CRC_AT));
             }
@@ -142,8 +145,35 @@ public record SegmentHeader(
      * larger, so its first copy must be durable before the second copy is written.
      */
     public void write(DiskFile file) throws IOException {
-        ByteBuffer pages = encode();
-        if (!keys.equals(SegmentKeys.NONE)) {
+        write(file, encode(), !keys.equals(SegmentKeys.NONE));
+    }
+
+    /**
+     * Durably marks a segment as abandoned: the journal continues in a directory that does not hold this file. The mark
+     * needs no space, keeps the records readable, and is a format that earlier versions refuse.
+     */
+    public void abandon(DiskFile file) throws IOException {
+        write(file, encode((short) FORMAT), true);
+    }
+
+    /** {@return whether a copy of the header has the mark of {@link #abandon}} */
+    public static boolean isAbandoned(DiskFile file) throws IOException {
+        ByteBuffer pages = pages(file);
+        return pages != null && (isAbandoned(pages, 0) || isAbandoned(pages, COPY_BYTES));
+    }
+
+    private static boolean isAbandoned(ByteBuffer pages, int at) {
+        return isValid(pages, at) && pages.getShort(at + 10) == FORMAT;
+    }
+
+    private static @Nullable ByteBuffer pages(DiskFile file) throws IOException {
+        ReadBuffer readBuffer = ReadBuffer.overUnreadable(file);
+        readBuffer.endsAt(BYTES);
+        return readBuffer.holds(0, BYTES) ? readBuffer.buffer() : null;
+    }
+
+    private static void write(DiskFile file, ByteBuffer pages, boolean mayBeTorn) throws IOException {
+        if (mayBeTorn) {
             Writes.all(file, pages.limit(COPY_BYTES), 0);
             file.sync(false);
             pages.limit(BYTES);
@@ -159,12 +189,10 @@ public record SegmentHeader(
      * @throws StorageException if the header has an unknown version
      */
     public static @Nullable SegmentHeader read(DiskFile file, String path) throws IOException {
-        ReadBuffer readBuffer = ReadBuffer.overUnreadable(file);
-        readBuffer.endsAt(BYTES);
-        if (!readBuffer.holds(0, BYTES)) {
+        ByteBuffer pages = pages(file);
+        if (pages == null) {
             return null;
         }
-        ByteBuffer pages = readBuffer.buffer();
         boolean first = isValid(pages, 0);
         boolean second = isValid(pages, COPY_BYTES);
         if (!first && !second) {
@@ -221,9 +249,11 @@ public record SegmentHeader(
     }
 
     private static boolean isValid(ByteBuffer pages, int at) {
+        int format = pages.getShort(at + 10);
+        boolean hasPageCrc = format == FORMAT_ENCRYPTED || format == FORMAT;
         return pages.getLong(at) == MAGIC
                 && pages.getInt(at + CRC_AT) == crc(pages, at, CRC_AT)
-                && (pages.getShort(at + 10) != FORMAT || pages.getInt(at + PAGE_CRC_AT) == crc(pages, at, PAGE_CRC_AT));
+                && (!hasPageCrc || pages.getInt(at + PAGE_CRC_AT) == crc(pages, at, PAGE_CRC_AT));
     }
 
     private static int crc(ByteBuffer pages, int at, int length) {

@@ -14,6 +14,10 @@ public final class StorageErrors {
                     + " other members are a majority (docs/guide/replacing-a-node.md). Otherwise rebuild the cluster"
                     + " with paxos recover, or restore a backup (docs/guide/recovery.md).";
 
+    /** The error text for a segment after which the journal continues in another directory. */
+    public static final String ABANDONED = "it was moved, or its volume was unmounted, while the member was running."
+            + " The member went on in another directory, so this one may lack acknowledged commands";
+
     private StorageErrors() {}
 
     public static StorageException damaged(String file, long offset, String what, @Nullable Throwable cause) {
@@ -48,6 +52,16 @@ public final class StorageErrors {
     public static StorageException missing(String file, String what) {
         return new StorageException(
                 Code.MISSING_FILE, file + " is missing: " + what + ". Put the file back." + REPLACE, null);
+    }
+
+    public static StorageException abandoned(String file) {
+        return new StorageException(
+                Code.DAMAGED,
+                file + ": " + ABANDONED + ". Start the member from the directory to which its path led at that time,"
+                        + " which may lie under the mount point. If that is impossible, keep both directories. Replace"
+                        + " the member while the other members are a majority, and otherwise use paxos recover"
+                        + " (docs/guide/disks-and-memory.md#moved-files-and-unmounted-volumes).",
+                null);
     }
 
     public static StorageException takenOver(String directory) {

@@ -1,5 +1,6 @@
 package dev.multipaxos.storage.journal;
 
+import org.jspecify.annotations.Nullable;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.storage.crypto.ContentCipher;
 import dev.multipaxos.storage.crypto.SegmentKeys;
@@ -60,6 +61,7 @@ public final class Journal {
 
     private Segment segment;
     private DiskFile file;
+    private @Nullable Object fileKey; // Identifies the open file, whatever its name leads to by now.
     private int end; // The end offset of the durable records in the file.
     private int limit; // The offset at which the records must end, so that the segment's summary fits after them.
     private int crc;
@@ -90,6 +92,7 @@ public final class Journal {
             throw new IllegalStateException(
                     segment.name + " has the key of an earlier run, which must not be used again");
         }
+        this.fileKey = directory.disk().fileKey(segment.name);
         this.file = directory.disk().forJournal(segment.name, directory.disk().open(segment.name, true));
         this.end = found.end();
         this.crc = found.crc();
@@ -186,6 +189,7 @@ public final class Journal {
         int bytes = (int) batch.bytes();
         Writes.all(file, sources, end);
         file.sync(false);
+        directory.checkNotTakenOver();
         number++;
         synchronized (index) {
             crc = batch.publish(index, end, crc);
@@ -238,9 +242,13 @@ public final class Journal {
         DiskFile left = file;
         file = spare.file(); // Assigned now, so that close() finds the file even if the following steps fail.
         try {
+            boolean isAbandoned = abandonIfMoved(left);
             header.write(file);
             directory.bounds().add(header);
             directory.replaceManifest(directory.manifest().with(spare.segment(), durable));
+            if (!isAbandoned) {
+                abandonIfMoved(left); // The manifest may have been written to another directory after all.
+            }
             if (!segment.isLost && !segment.wasReplaced) {
                 index.summary().write(left, segment, header, chainedCrc);
             }
@@ -248,6 +256,11 @@ public final class Journal {
             left.close();
         }
         file = directory.disk().forJournal(spare.name(), file);
+        fileKey = spare.key();
+        Object reopened = directory.disk().fileKey(spare.name());
+        if (reopened != null && !reopened.equals(fileKey)) { // It is unknown which of the two files is open.
+            throw new IOException(spare.name() + " was replaced by another program while it became the next segment");
+        }
         segment = Segment.begin(header);
         end = SegmentHeader.BYTES;
         lastBatchAt = 0;
@@ -258,6 +271,34 @@ public final class Journal {
         updateLimit();
         directory.keyring().files().addSegment(segment.name, segment.header.keys());
         measure();
+    }
+
+    /**
+     * Marks the segment that is being left if its path no longer leads to it. The file may have moved with all others,
+     * and a member that started from them would forget the votes in later segments ({@code docs/decisions/0108}).
+     *
+     * @return whether the segment was marked
+     */
+    private boolean abandonIfMoved(DiskFile left) throws IOException {
+        if (isAtPath()) {
+            return false;
+        }
+        segment.wasReplaced = true;
+        // If the path is unusable, the member stops here, and the moved files can still start. If it leads to an
+        // earlier copy, the manifest shows from now on what that copy lacks.
+        directory.restoreMetadata();
+        recordBounds();
+        segment.header.abandon(left);
+        LOG.warn(
+                "{}: is no longer at this path. If it was moved, or its volume was unmounted, the member cannot start"
+                        + " from those files any more: its data is now in {}",
+                path(),
+                directory.disk().describe(""));
+        return true;
+    }
+
+    private boolean isAtPath() throws IOException {
+        return fileKey != null && fileKey.equals(directory.disk().fileKey(segment.name));
     }
 
     /**
@@ -278,8 +319,8 @@ public final class Journal {
     }
 
     /**
-     * {@return whether the file under the active segment's name is the one being written} An older copy of the file
-     * lacks the last batch, or the batch that was the last one at the previous call.
+     * {@return whether the file under the active segment's name is the one being written} If an older copy has
+     * overwritten it, it lacks the last batch, or the batch that was the last one at the previous call.
      */
     public boolean isInPlace() throws IOException {
         try (DiskFile found = segment.open(directory.disk())) {
@@ -291,7 +332,7 @@ public final class Journal {
                     && hasBatch(scan, checkedBatchAt)
                     && hasBatch(scan, lastBatchAt);
             checkedBatchAt = lastBatchAt;
-            return isSame && !segment.wasReplaced;
+            return isSame && !segment.wasReplaced && isAtPath();
         }
     }
 

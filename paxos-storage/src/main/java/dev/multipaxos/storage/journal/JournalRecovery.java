@@ -1,5 +1,6 @@
 package dev.multipaxos.storage.journal;
 
+import java.util.TreeSet;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage.RecordVisitor;
 import dev.multipaxos.spi.StorageException;
@@ -177,7 +178,15 @@ public final class JournalRecovery {
                 batch = bounds.lastBatch();
                 crc = bounds.lastCrc();
             }
-            return endAt(segment, scan, at, limit);
+            Journal.End end = endAt(segment, scan, at, limit);
+            if (directory.isSalvaged() && SegmentHeader.isAbandoned(file)) {
+                LOG.warn("{}: {}", scan.path(), StorageErrors.ABANDONED);
+                for (int group : new TreeSet<>(directory.bounds().groups().keySet())) {
+                    // The journal lacks its end, but none of the records here is in doubt.
+                    new CorruptRange(scan.path(), limit).reportTo(visitor, group, 0, 0, 0, 0);
+                }
+            }
+            return end;
         }
     }
 

@@ -1,5 +1,7 @@
 package dev.multipaxos.storage.verify;
 
+import dev.multipaxos.storage.io.StorageErrors;
+import dev.multipaxos.storage.disk.Disk;
 import dev.multipaxos.spi.DurableStorage.DamageListener;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.storage.directory.SegmentPreallocator;
@@ -58,6 +60,7 @@ public final class DirectoryCheck {
      */
     public void run(int snapshotsMax) throws IOException {
         List<Segment> segments = index.segments();
+        restoreLock();
         spares.dropLostSpares();
         try {
             directory.diskReserve().check();
@@ -79,13 +82,24 @@ public final class DirectoryCheck {
         knownSnapshots = now;
     }
 
+    private void restoreLock() throws IOException {
+        Disk disk = directory.disk();
+        if (disk.hasLostLock(StorageDirectory.LOCK)) {
+            String path = disk.describe(StorageDirectory.LOCK);
+            LOG.warn("{}: was deleted, moved or replaced by another program, and is locked again", path);
+            if (!disk.renewLock(StorageDirectory.LOCK)) {
+                throw StorageErrors.inUse(path);
+            }
+        }
+    }
+
     private void findLost(List<Segment> segments) throws IOException {
         for (int i = 0; i < segments.size(); i++) {
             Segment segment = segments.get(i);
             if (!segment.isLost
                     && !(i + 1 < segments.size() ? isWhole(segment, segments.get(i + 1)) : journal.isInPlace())) {
                 LOG.warn(
-                        "{}: was deleted, shortened or replaced. The node replaces the lost data by taking a snapshot."
+                        "{}: was deleted, moved, shortened or replaced. The node replaces the lost data by taking a snapshot."
                                 + " Make sure that no other program changes this directory",
                         directory.disk().describe(segment.name));
                 segment.isLost = true;

@@ -1,5 +1,6 @@
 package dev.multipaxos.storage.verify;
 
+import dev.multipaxos.storage.io.StorageErrors;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.crypto.ContentCipher;
@@ -58,6 +59,10 @@ public final class Inspection {
         if (identityFile != null && manifest != null) {
             journal(identityFile, manifest);
             omitted(identityFile, manifest);
+            String abandoned = StorageDirectory.findAbandoned(disk, names, manifest, identityFile);
+            if (abandoned != null) {
+                visitor.damage(abandoned, 0, StorageErrors.ABANDONED);
+            }
         }
         Set<String> reported = new HashSet<>(manifest == null ? Set.of() : manifest.names());
         reported.addAll(reported.stream().map(this::file).toList());

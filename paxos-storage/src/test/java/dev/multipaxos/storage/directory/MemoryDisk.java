@@ -319,6 +319,11 @@ public final class MemoryDisk implements Disk {
     }
 
     @Override
+    public synchronized @Nullable Object fileKey(String name) {
+        return names.get(name);
+    }
+
+    @Override
     public String describe(String name) {
         return "memory/" + name;
     }

@@ -51,6 +51,7 @@ final class SimulatedDisk implements Disk {
     private int readFailsIn = -1; // reads until one fails
     private int powerLostIn = -1; // operations until the power fails
     private int powerLostAfterRename = -1; // operations until the power fails, counted from the next rename
+    private int powerLostAfterMark = -1; // the same, counted from the next write to the header of a moved file
     private int freeBytes = Integer.MAX_VALUE; // bytes by which files can still grow
     private boolean failed;
     private boolean readFailed;
@@ -87,6 +88,11 @@ final class SimulatedDisk implements Disk {
      */
     void losePowerAfterRename(int operations) {
         powerLostAfterRename = operations;
+    }
+
+    /** Schedules a power loss soon after a write to the header of a file that has left this directory. */
+    void losePowerAfterMark(int operations) {
+        powerLostAfterMark = operations;
     }
 
     /** Enables the disk faults that were selected for this run. */
@@ -144,6 +150,7 @@ final class SimulatedDisk implements Disk {
         readFailsIn = -1;
         powerLostIn = -1;
         powerLostAfterRename = -1;
+        powerLostAfterMark = -1;
         powerLost = false;
         showsIn = 0;
     }
@@ -318,6 +325,17 @@ final class SimulatedDisk implements Disk {
         unsyncedNames.clear();
     }
 
+    /** Durably moves a file to another directory. A process that has the file open goes on using it. */
+    void move(String name, SimulatedDisk target) throws NoSuchFileException {
+        FileContent moved = content(name);
+        change(map -> map.remove(name));
+        syncedNames = new TreeMap<>(names);
+        unsyncedNames.clear();
+        target.change(map -> map.put(name, moved));
+        target.syncedNames = new TreeMap<>(target.names);
+        target.unsyncedNames.clear();
+    }
+
     private void step() {
         if (powerLostIn >= 0 && --powerLostIn < 0) {
             failed = true;
@@ -472,6 +490,11 @@ final class SimulatedDisk implements Disk {
     }
 
     @Override
+    public @Nullable Object fileKey(String name) {
+        return names.get(name);
+    }
+
+    @Override
     public String describe(String name) {
         return path + "/" + name;
     }
@@ -526,6 +549,10 @@ final class SimulatedDisk implements Disk {
             int sizeAfter = Math.max(content.size(), (int) position + count);
             allocateBytes(sizeAfter - content.size());
             content.write((int) position, bytes, sizeAfter, isLost(content, bytes));
+            if (powerLostAfterMark >= 0 && position == 0 && !names.containsValue(content)) {
+                powerLostIn = powerLostAfterMark;
+                powerLostAfterMark = -1;
+            }
             step(); // a write that never returns may have reached the disk
             mayFail("write");
             return count;

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.host.journal;
 
+import dev.multipaxos.runtime.journal.JournalJob;
 import dev.multipaxos.runtime.journal.JournalWrites;
 import dev.multipaxos.runtime.loop.BatchQueue;
 import dev.multipaxos.runtime.loop.Job;
@@ -28,6 +29,7 @@ public final class StorageJob implements Job {
     private final List<JournalWrites> taken = new ArrayList<>();
     private final List<Leaving> leaving = new ArrayList<>();
     private boolean isIdle;
+    private long maintainedNanos; // When the storage was last notified by idle().
     private volatile long writingSinceNanos; // 0 while no write is in progress.
 
     /**
@@ -41,6 +43,7 @@ public final class StorageJob implements Job {
         this.journal = journal;
         this.writers = writers;
         this.time = time;
+        this.maintainedNanos = time.nanoTime();
         this.compaction = new JournalCompaction(journal, onCompaction, time.nanoTime());
     }
 
@@ -67,6 +70,9 @@ public final class StorageJob implements Job {
         if (more && hasWork()) {
             write();
             sync();
+            if (time.nanoTime() - maintainedNanos >= JournalJob.MAINTENANCE_NANOS) {
+                idle();
+            }
         } else if (more) {
             idle();
         } else {
@@ -133,6 +139,7 @@ public final class StorageJob implements Job {
         writingSinceNanos = time.nanoTime() | 1;
         journal.sync();
         journal.storage().idle();
+        maintainedNanos = time.nanoTime();
         compaction.step(time.nanoTime());
         writingSinceNanos = 0;
         isIdle = true;

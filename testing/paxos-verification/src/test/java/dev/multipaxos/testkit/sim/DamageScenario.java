@@ -11,13 +11,18 @@ import java.util.SplittableRandom;
 /** One run of {@link DamagedFilesTest}. The seed selects everything that the {@link Case} leaves open. */
 final class DamageScenario {
     /** The time within which a running member must replace a file that has vanished or changed its size. */
-    private static final Duration REPAIR_TIME = Duration.ofSeconds(20);
+    static final Duration REPAIR_TIME = Duration.ofSeconds(20);
 
-    private static final int COMMANDS_PER_SEGMENT = DamagedMember.SEGMENT_BYTES / NumberList.COMMAND_BYTES;
-    private static final int LARGE_BYTES = 70_000; // A host stores a snapshot of this size as a file.
+    static final int COMMANDS_PER_SEGMENT = DamagedMember.SEGMENT_BYTES / NumberList.COMMAND_BYTES;
+    static final int LARGE_BYTES = 70_000; // A host stores a snapshot of this size as a file.
 
     /** A cell of the matrix. */
-    record Case(boolean isHost, boolean isEncrypted, FileKind file, Damage damage, boolean isRunning, boolean isOnAll) {
+    record Case(boolean isHost, boolean isEncrypted, FileKind file, Damage damage, boolean isRunning, boolean isOnAll) implements DamagedFilesTest.Case {
+
+        @Override
+        public void run(long seed) throws IOException {
+            new DamageScenario(this, seed).run();
+        }
         @Override
         public String toString() {
             return (isHost ? "hosts-" : "nodes-") + (isEncrypted ? "encrypted-" : "plain-") + file + "-" + damage
@@ -42,6 +47,7 @@ final class DamageScenario {
         boolean isLarge = random.nextBoolean() || what.file() == FileKind.VERIFIED_SNAPSHOT;
         this.cluster = new DamagedCluster(new DamagedMember.Setup(
                 what.isHost(),
+                DamagedMember.Layout.FULL,
                 what.isEncrypted(),
                 isLarge ? LARGE_BYTES : 0,
                 new AddressNetwork(Duration.ZERO),
@@ -115,14 +121,14 @@ final class DamageScenario {
     /** Runs the cluster until each directory has every kind of file, and earlier versions of them. */
     private void createHistory() throws IOException {
         write(3 * COMMANDS_PER_SEGMENT);
-        snapshot();
+        cluster.snapshot();
         write(3 * COMMANDS_PER_SEGMENT + random.nextInt(COMMANDS_PER_SEGMENT));
-        snapshot();
+        cluster.snapshot();
         restart(cluster.members); // This verifies the snapshots.
         cluster.check(cluster.heals(), "the cluster does not restart without damage");
         write(COMMANDS_PER_SEGMENT + random.nextInt(COMMANDS_PER_SEGMENT));
         if (hasUnverified) {
-            snapshot();
+            cluster.snapshot();
         }
         write(1 + random.nextInt(COMMANDS_PER_SEGMENT));
         for (int left = 4 * COMMANDS_PER_SEGMENT; left > 0 && !allHaveTheFile(); left--) {
@@ -150,10 +156,6 @@ final class DamageScenario {
             }
             cluster.check(cluster.write(cluster.members.get(0)), "a command fails without damage");
         }
-    }
-
-    private void snapshot() {
-        cluster.members.forEach(member -> cluster.await(member.snapshot()));
     }
 
     private void restart(List<DamagedMember> members) throws IOException {
@@ -186,6 +188,7 @@ final class DamageScenario {
             cluster.members.forEach(DamagedMember::scrub);
         }
         cluster.pass(REPAIR_TIME);
+        cluster.checkRepaired();
         if (random.nextBoolean() && cluster.failed().isEmpty()) {
             restart(cluster.members); // The repair must have reached the disks without any further cause.
         }
@@ -230,7 +233,7 @@ final class DamageScenario {
             List<DamagedMember> failed = cluster.failed();
             if (failed.size() == 1 && (stateSurvives() || othersServe())) {
                 cluster.check(
-                        advises(failed.get(0), "replace", "call retire("),
+                        failed.get(0).says("replace", "call retire("),
                         "a member stops without the advice to replace it");
                 cluster.replace(failed.get(0));
             } else {
@@ -246,7 +249,7 @@ final class DamageScenario {
     private void recover() throws IOException {
         cluster.check(what.isOnAll(), "the damage of one member has stopped the cluster");
         cluster.check(
-                cluster.members.stream().anyMatch(member -> advises(member, "restore a backup", "recover")),
+                cluster.members.stream().anyMatch(member -> member.says("restore a backup", "recover")),
                 "the cluster cannot serve, and no member says what to do");
         cluster.members.forEach(member -> cluster.note("stop " + member.report()));
         cluster.members.forEach(member -> member.stop(false));
@@ -267,10 +270,5 @@ final class DamageScenario {
         } else {
             cluster.check(cluster.recover(backup, true), "the backup is refused");
         }
-    }
-
-    private static boolean advises(DamagedMember member, String... anyOf) {
-        String report = member.report().toLowerCase(Locale.ROOT);
-        return List.of(anyOf).stream().anyMatch(report::contains);
     }
 }

@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit.sim;
 
+import dev.multipaxos.operator.SurvivingStores;
 import static java.util.stream.Collectors.joining;
 
 import dev.multipaxos.Member;
@@ -84,10 +85,15 @@ final class DamagedCluster {
 
     // ---- the application
 
-    /** Proposes a command at a running member. That member must then have every acknowledged command. */
+    /**
+     * Proposes a command at a running member, or at another one in place of a witness. That member must then have
+     * every acknowledged command.
+     */
     boolean write(DamagedMember at) {
         if (at.process() == null) {
             return false;
+        } else if (at.isWitness) {
+            return members.stream().filter(member -> !member.isWitness).anyMatch(this::write);
         }
         int number = ++lastNumber;
         CompletableFuture<Long> call = at.propose(number);
@@ -101,7 +107,7 @@ final class DamagedCluster {
     }
 
     private boolean hasAll(DamagedMember member) {
-        return member.numbers().stream()
+        return member.isWitness || member.numbers().stream()
                 .filter(acknowledged::containsKey)
                 .toList()
                 .equals(List.copyOf(acknowledged.keySet()));
@@ -128,6 +134,16 @@ final class DamagedCluster {
                 && becomes(() -> members.stream().allMatch(this::hasAll));
     }
 
+    /** Checks that no running member still reports lost files. */
+    void checkRepaired() {
+        check(members.stream().noneMatch(member -> member.has(NodeHealth.Reason.STORAGE_DAMAGED)), "a repair does not end");
+    }
+
+    /** Takes a snapshot on each member that can. */
+    void snapshot() {
+        members.stream().filter(member -> setup.isHost() || !member.isWitness).forEach(member -> await(member.snapshot()));
+    }
+
     private boolean becomes(BooleanSupplier condition) {
         return within(PATIENCE, () -> ticks % IDLE_TICKS == 0 && (!failed().isEmpty() || condition.getAsBoolean()))
                 && failed().isEmpty();
@@ -151,10 +167,12 @@ final class DamagedCluster {
      * @return false if every directory is refused
      */
     boolean recover(List<SimulatedDisk> disks, boolean mayLose) throws IOException {
+        List<DamagedMember> owners = setup.layout().hasStores() ? List.copyOf(members) : List.of();
+        SurvivingStores stores = replica -> owners.stream().map(owner -> owner.stored(replica.store())).toList();
         List<SimulatedDisk> usable = new ArrayList<>();
         long bestSlot = 0;
         for (SimulatedDisk disk : disks) {
-            try (Restoration restoration = Restoration.ofSurvivor(setup.storage(disk.copy()))) {
+            try (Restoration restoration = Restoration.ofSurvivor(setup.storage(disk.copy()), stores)) {
                 long slot = slotOf(restoration);
                 note("recover offers slot " + slot + ": " + restoration.trouble());
                 usable.add(slot > bestSlot ? 0 : usable.size(), disk);
@@ -169,7 +187,7 @@ final class DamagedCluster {
         List<FileStorage> survivors =
                 usable.stream().map(disk -> setup.storage(disk.copy())).toList();
         try (Restoration restoration =
-                setup.isHost() ? Restoration.ofSurvivingHosts(survivors) : Restoration.ofSurvivor(survivors.get(0))) {
+                setup.isHost() ? Restoration.ofSurvivingHosts(survivors, stores) : Restoration.ofSurvivor(survivors.get(0), stores)) {
             long slot = slotOf(restoration);
             boolean loses = acknowledged.values().removeIf(its -> its > slot);
             check(mayLose || !loses, "the recovery ends at slot " + slot + ", although the disks have more");

@@ -1,8 +1,10 @@
 package dev.multipaxos.testkit.sim;
 
+import dev.multipaxos.testkit.sim.MoveScenario.Moment;
+import dev.multipaxos.testkit.sim.MoveScenario.Move;
+import dev.multipaxos.testkit.sim.DamagedMember.Layout;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.testkit.sim.DamageScenario.Case;
 import dev.multipaxos.testkit.sim.DataDirectory.Damage;
 import dev.multipaxos.testkit.sim.DataDirectory.FileKind;
 import java.io.IOException;
@@ -17,6 +19,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Damages each kind of file in each way, on a running or stopped member, on one member or on all, with and without
  * encryption, on nodes and on hosts. The members run the real storage in simulated time.
+ * {@link MoveScenario} also moves files and replaces directories, in clusters with a witness and with stores.
  *
  * <p>If the promises and votes that safety needs survive, and the state exists on any member, the cluster must heal
  * without an operator. Otherwise a member may stop, and the test follows its advice. In both cases a new member then
@@ -31,11 +34,21 @@ class DamagedFilesTest {
     private static final int SEEDS = Integer.getInteger("files.seeds", 1);
     private static final int SAMPLE_SIZE = 30;
 
+    /** A cell of a matrix. Its {@code toString} is its name. */
+    interface Case {
+        void run(long seed) throws IOException;
+    }
+
+    @Test
+    void only_the_directory_in_which_a_member_went_on_can_start() {
+        run(List.of(new MoveScenario.Case(false, Layout.WITNESS, Move.AWAY, Moment.SEGMENT_FILLS, true)));
+    }
+
     @Test
     void members_replace_files_that_were_deleted() {
         run(List.of(
-                new Case(false, false, FileKind.COVERED_SEGMENT, Damage.DELETE, true, true),
-                new Case(false, false, FileKind.VERIFIED_SNAPSHOT, Damage.DELETE, false, false)));
+                new DamageScenario.Case(false, false, FileKind.COVERED_SEGMENT, Damage.DELETE, true, true),
+                new DamageScenario.Case(false, false, FileKind.VERIFIED_SNAPSHOT, Damage.DELETE, false, false)));
     }
 
     @Test
@@ -54,18 +67,39 @@ class DamagedFilesTest {
 
     private static List<Case> matrix() {
         Pattern selected = Pattern.compile(System.getProperty("files.cases", ""));
-        List<Case> cases = new ArrayList<>();
+        List<Case> cases = new ArrayList<>(damages());
+        cases.addAll(moves());
+        cases.removeIf(one -> !selected.matcher(one.toString()).find());
+        return cases;
+    }
+
+    private static List<MoveScenario.Case> moves() {
+        List<MoveScenario.Case> cases = new ArrayList<>();
+        for (Layout layout : Layout.values()) {
+            for (Move move : Move.values()) {
+                for (Moment moment : Moment.values()) {
+                    for (int bits = 0; bits < 4; bits++) {
+                        cases.add(new MoveScenario.Case((bits & 2) > 0, layout, move, moment, (bits & 1) > 0));
+                    }
+                }
+            }
+        }
+        cases.removeIf(one -> one.move() == Move.SNAPSHOTS_AWAY && one.moment() == Moment.CRASH_IN_MARK);
+        return cases;
+    }
+
+    private static List<DamageScenario.Case> damages() {
+        List<DamageScenario.Case> cases = new ArrayList<>();
         for (FileKind file : FileKind.values()) {
             for (Damage damage : Damage.values()) {
                 for (int bits = 0; bits < 16; bits++) {
-                    cases.add(new Case((bits & 8) > 0, (bits & 4) > 0, file, damage, (bits & 2) > 0, (bits & 1) > 0));
+                    cases.add(new DamageScenario.Case((bits & 8) > 0, (bits & 4) > 0, file, damage, (bits & 2) > 0, (bits & 1) > 0));
                 }
             }
         }
         // A host verifies each snapshot as soon as it has written it.
         cases.removeIf(one -> one.isHost() && one.file() == FileKind.UNVERIFIED_SNAPSHOT);
         cases.removeIf(one -> one.isRunning() && one.file() == FileKind.CLOSED);
-        cases.removeIf(one -> !selected.matcher(one.toString()).find());
         return cases;
     }
 
@@ -74,7 +108,7 @@ class DamagedFilesTest {
         for (long seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
             for (Case one : cases) {
                 try {
-                    new DamageScenario(one, seed).run();
+                    one.run(seed);
                 } catch (IOException | RuntimeException | AssertionError e) {
                     failures.add("-Dfiles.first=" + seed + " -Dfiles.cases=" + one + ": " + e);
                 }

@@ -1,5 +1,10 @@
 package dev.multipaxos.testkit.sim;
 
+import dev.multipaxos.NodeHealth;
+import java.util.stream.Stream;
+import java.util.Locale;
+import java.util.HashMap;
+import java.util.Map;
 import static java.util.Objects.requireNonNull;
 
 import dev.multipaxos.Codec;
@@ -42,13 +47,25 @@ final class DamagedMember {
         }
     };
 
-    /** What the members of a cluster have in common. */
-    record Setup(
-            boolean isHost, boolean isEncrypted, int paddingBytes, AddressNetwork network, SplittableRandom random) {
-        GroupType<NumberList, String, Long> type() {
-            return GroupType.of("numbers", name -> new NumberList(paddingBytes), Codec.utf8(), Codec.int64());
+    /** Whether the last of the three members is a witness, and whether the state machines have stores. */
+    enum Layout {
+        FULL,
+        WITNESS,
+        STORES,
+        STORES_AND_WITNESS;
+
+        boolean hasWitness() {
+            return this == WITNESS || this == STORES_AND_WITNESS;
         }
 
+        boolean hasStores() {
+            return this == STORES || this == STORES_AND_WITNESS;
+        }
+    }
+
+    /** What the members of a cluster have in common. */
+    record Setup(
+            boolean isHost, Layout layout, boolean isEncrypted, int paddingBytes, AddressNetwork network, SplittableRandom random) {
         FileStorage storage(SimulatedDisk disk) {
             FileStorage plain =
                     FileStorage.on(disk, Runnable::run, random::nextLong).withSegmentBytes(SEGMENT_BYTES);
@@ -64,9 +81,11 @@ final class DamagedMember {
 
     final DataDirectory directory = new DataDirectory();
     final String address;
+    final boolean isWitness;
+    private final Map<Integer, StoredNumberList.Store> stores = new HashMap<>();
     private final List<String> list;
     private final Setup setup;
-    private final GroupType<NumberList, String, Long> type;
+    private final GroupType<? extends NumberList, String, Long> type;
     private @Nullable DiscoveredProcess<String, Long> process;
     private @Nullable FileStorage storage;
     private @Nullable Throwable failure;
@@ -75,18 +94,26 @@ final class DamagedMember {
         this.address = address;
         this.list = list;
         this.setup = setup;
-        this.type = setup.type();
+        this.isWitness = setup.layout().hasWitness() && list.indexOf(address) == 2;
+        this.type = setup.layout().hasStores()
+                ? GroupType.stored(GROUP, (name, store) -> stored(store), Codec.utf8(), Codec.int64())
+                : GroupType.of(GROUP, name -> new NumberList(setup.paddingBytes()), Codec.utf8(), Codec.int64());
+    }
+
+    StoredNumberList stored(int store) {
+        return new StoredNumberList(
+                setup.paddingBytes(), stores.computeIfAbsent(store, none -> new StoredNumberList.Store()));
     }
 
     void start() {
         failure = null;
         FileStorage files = setup.storage(directory.disk);
         storage = files;
-        NumberList machine = setup.isHost() ? null : new NumberList(setup.paddingBytes());
+        NumberList machine = setup.isHost() ? null : setup.layout().hasStores() ? stored(0) : new NumberList(setup.paddingBytes());
         guarded(() -> process = new DiscoveredProcess<>(
                 new Config(address, list, "", directory.disk, true),
                 address,
-                new DiscoveredProcess.Application<>(type, machine, LIMITS, Timing.defaults()),
+                new DiscoveredProcess.Application<>(type, machine, LIMITS, Timing.defaults(), isWitness),
                 setup.network(),
                 setup.random(),
                 options -> {
@@ -122,7 +149,7 @@ final class DamagedMember {
     private void guarded(HostThreads.Work work) {
         try {
             work.run();
-            HostedGroup<NumberList, String, Long> replica = replica();
+            HostedGroup<? extends NumberList, String, Long> replica = replica();
             failure = replica != null && replica.failure() != null
                     ? replica.failure()
                     : process == null ? null : process.refusal();
@@ -142,8 +169,8 @@ final class DamagedMember {
         }
     }
 
-    private @Nullable HostedGroup<NumberList, String, Long> replica() {
-        return setup.isHost() && process != null && process.hasId()
+    private @Nullable HostedGroup<? extends NumberList, String, Long> replica() {
+        return setup.isHost() && !isWitness && process != null && process.hasId()
                 ? process.host().calls().find(type, GROUP)
                 : null;
     }
@@ -155,6 +182,15 @@ final class DamagedMember {
         return process;
     }
 
+    boolean has(NodeHealth.Reason problem) {
+        return process != null && process.hasId() && process.health().has(problem);
+    }
+
+    /** {@return whether the failure or the health has one of these texts, in any case} */
+    boolean says(String... anyOf) {
+        return Stream.of(anyOf).anyMatch(report().toLowerCase(Locale.ROOT)::contains);
+    }
+
     boolean hasFailed() {
         return failure != null;
     }
@@ -164,8 +200,8 @@ final class DamagedMember {
         if (process != null && !setup.isHost()) {
             return ((NumberList) requireNonNull(process.application.machine())).numbers;
         }
-        HostedGroup<NumberList, String, Long> replica = replica();
-        HostedGroup.Open<NumberList, String, Long> open = replica == null ? null : replica.running();
+        HostedGroup<? extends NumberList, String, Long> replica = replica();
+        HostedGroup.Open<? extends NumberList, String, Long> open = replica == null ? null : replica.running();
         return open == null ? List.of() : open.machine().numbers;
     }
 

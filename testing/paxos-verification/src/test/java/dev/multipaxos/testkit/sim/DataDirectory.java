@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit.sim;
 
+import java.util.function.Predicate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.bytes.Bytes;
@@ -49,8 +50,12 @@ final class DataDirectory {
     }
 
     final SimulatedDisk disk = new SimulatedDisk("disk");
+    /** A directory to which the member's path does not lead. */
+    final SimulatedDisk elsewhere = new SimulatedDisk("elsewhere");
+
     private final List<Map<String, byte[]>> versions = new ArrayList<>();
     private Map<String, byte[]> originals = Map.of();
+    private boolean isSwapped;
 
     /** Records the present files as a version to which a file can be rolled back. */
     void remember() throws IOException {
@@ -153,6 +158,45 @@ final class DataDirectory {
 
     private List<String> endingWith(String suffix) {
         return disk.list().stream().filter(name -> name.endsWith(suffix)).toList();
+    }
+
+    /** {@return how many more bytes fit into the active segment} */
+    long roomBytes() throws IOException {
+        Layout layout = layout();
+        return DamagedMember.SEGMENT_BYTES - layout.ends.getOrDefault(layout.segments.get(layout.segments.size() - 1), 0L);
+    }
+
+    // ---- moves
+
+    /** Moves the files whose names contain a text to {@link #elsewhere}. */
+    void moveAway(String part) throws IOException {
+        move(disk, elsewhere, name -> name.contains(part));
+    }
+
+    /** Moves the files back. They replace those of the same names. */
+    void moveBack() throws IOException {
+        move(elsewhere, disk, name -> true);
+    }
+
+    /** Lets the path lead to the other directory, as mounting or unmounting a volume does. */
+    void swap() throws IOException {
+        SimulatedDisk between = new SimulatedDisk("between");
+        move(disk, between, name -> true);
+        move(elsewhere, disk, name -> true);
+        move(between, elsewhere, name -> true);
+        isSwapped = !isSwapped;
+    }
+
+    boolean isOriginalAtPath() {
+        return !isSwapped;
+    }
+
+    private static void move(SimulatedDisk from, SimulatedDisk to, Predicate<String> selected) throws IOException {
+        for (String name : from.list()) {
+            if (selected.test(name)) {
+                from.move(name, to);
+            }
+        }
     }
 
     // ---- damage

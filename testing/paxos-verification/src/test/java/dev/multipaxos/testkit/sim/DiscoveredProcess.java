@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit.sim;
 
+import dev.multipaxos.runtime.execution.WitnessStateMachine;
 import static java.util.Objects.requireNonNull;
 
 import dev.multipaxos.GroupType;
@@ -55,7 +56,16 @@ class DiscoveredProcess<C, R> {
      * @param machine the state machine of a node; null for a host
      */
     record Application<C, R>(
-            GroupType<?, C, R> type, @Nullable StateMachine<C, R> machine, Limits limits, Timing timing) {}
+            GroupType<?, C, R> type,
+            @Nullable StateMachine<C, R> machine,
+            Limits limits,
+            Timing timing,
+            boolean isWitness) {
+
+        Application(GroupType<?, C, R> type, @Nullable StateMachine<C, R> machine, Limits limits, Timing timing) {
+            this(type, machine, limits, timing, false);
+        }
+    }
 
     final Config config;
     final boolean isHost;
@@ -64,7 +74,7 @@ class DiscoveredProcess<C, R> {
     private final AddressNetwork.Endpoint transport;
     private final FileStorage storage;
     private @Nullable ClusterDiscovery discovery;
-    private @Nullable SteppedNode<C, R> node;
+    private @Nullable SteppedNode<?, ?> node;
     private @Nullable HostRuntime host;
     private PaxosException.@Nullable StorageRefused refusal;
     private boolean isRunning = true;
@@ -115,7 +125,7 @@ class DiscoveredProcess<C, R> {
         adjustment.accept(options);
         guarded(() -> {
             discovery =
-                    ClusterDiscovery.begin(new ClusterDiscovery.Settings("process", options, false, false), network);
+                    ClusterDiscovery.begin(new ClusterDiscovery.Settings("process", options, application.isWitness(), false), network);
             if (discovery == null) {
                 open(options);
             }
@@ -128,10 +138,10 @@ class DiscoveredProcess<C, R> {
         if (isHost) {
             host = HostRuntime.open(
                     new HostSettings(
-                            options, List.of(application.type()), new HostListener() {}, null, config.zone(), false),
+                            options, List.of(application.type()), new HostListener() {}, null, config.zone(), application.isWitness()),
                     network);
         } else {
-            NodeSettings<C, R> settings = new NodeSettings<>(
+            NodeSettings<?, ?> settings = application.isWitness() ? new NodeSettings<>(options, new NodeListener() {}, new WitnessStateMachine(), WitnessStateMachine.CODEC, WitnessStateMachine.CODEC) : new NodeSettings<>(
                     options,
                     new NodeListener() {},
                     requireNonNull(application.machine()),
@@ -164,7 +174,7 @@ class DiscoveredProcess<C, R> {
         });
     }
 
-    private void step(SteppedNode<C, R> stepped) throws IOException {
+    private void step(SteppedNode<?, ?> stepped) throws IOException {
         while (stepped.hasEvents() || stepped.nextTickNanos() <= network.nanoTime()) {
             stepped.turn();
             while (stepped.hasRecords()) {
@@ -281,8 +291,9 @@ class DiscoveredProcess<C, R> {
         return isRunning && hasId() && health().isReady();
     }
 
+    @SuppressWarnings("unchecked") // Only a witness has other types, and it accepts no commands.
     SteppedNode<C, R> node() {
-        return requireNonNull(node);
+        return (SteppedNode<C, R>) requireNonNull(node);
     }
 
     HostRuntime host() {

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Lists the numbers of its commands. A command is a number, padded with spaces. Its result is its slot. */
-final class NumberList implements StateMachine<String, Long> {
+class NumberList implements StateMachine<String, Long> {
     static final int COMMAND_BYTES = 1_500;
 
     final List<Integer> numbers = new ArrayList<>();

@@ -72,6 +72,11 @@ class PassingDisk implements Disk {
     }
 
     @Override
+    public @Nullable Object fileKey(String name) throws IOException {
+        return disk.fileKey(name);
+    }
+
+    @Override
     public String describe(String name) {
         return disk.describe(name);
     }
