@@ -412,7 +412,8 @@ public final class NodeStatus extends NodeStatusProperties {
                         from.storeFullReason,
                         from.storeBlockers,
                         from.trimObstacle,
-                        from.damaged, from.missingMarker),
+                        from.damaged,
+                        from.missingMarker),
                 new LoadValues(
                         from.pendingCalls,
                         from.pendingCallsMax,
@@ -544,7 +545,8 @@ public final class NodeStatus extends NodeStatusProperties {
                 .storeFullReason(storage().storeFullReason())
                 .storeBlockers(storage().storeBlockers())
                 .trimObstacle(storage().trimObstacle())
-                .damaged(storage().damaged()).missingMarker(storage().missingMarker())
+                .damaged(storage().damaged())
+                .missingMarker(storage().missingMarker())
                 .pendingCalls(load().pendingCalls())
                 .pendingCallsMax(load().pendingCallsMax())
                 .pendingBytes(load().pendingBytes())
@@ -783,7 +785,8 @@ public final class NodeStatus extends NodeStatusProperties {
             String storeFullReason,
             List<String> storeBlockers,
             String trimObstacle,
-            boolean damaged, String missingMarker)
+            boolean damaged,
+            String missingMarker)
             implements Storage {
         @Override
         public String toString() {

@@ -419,7 +419,8 @@ public final class PaxosNode<C, R> implements LocalGroup<C, R>, AutoCloseable {
         /**
          * Makes {@link #start} fail with {@link PaxosException.InvalidConfiguration} unless a file exists. Create the
          * file when you provision a volume. A node with a wrong data path or an unmounted volume then does not start,
-         * instead of taking the empty directory for a lost disk.
+         * instead of taking the empty directory for a lost disk. If the file disappears later, health reports {@code
+         * STORAGE_DAMAGED}, and the member is not safe to stop.
          *
          * @param file a file of any content. Derive its path from the data directory, as in {@code
          *     directory.resolve("VOLUME")}

@@ -1,6 +1,7 @@
 package dev.multipaxos.storage;
 
 import static dev.multipaxos.storage.directory.StorageDirectory.LOCK;
+
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;

@@ -6,6 +6,8 @@ import dev.multipaxos.operator.format.GroupNames;
 import dev.multipaxos.operator.format.PrivateFiles;
 import dev.multipaxos.operator.remote.AdminClient;
 import dev.multipaxos.operator.remote.Waits;
+import dev.multipaxos.util.DirectoryLock;
+import dev.multipaxos.util.OwnerOnly;
 import dev.multipaxos.util.Threads;
 import dev.multipaxos.wire.stored.BackupHeader;
 import java.io.IOException;
@@ -35,6 +37,7 @@ public final class BackupScheduler implements AutoCloseable {
     private final BackupLease lease;
     private final Tasks tasks;
     private final BackupDirectory directory;
+    private final DirectoryLock lock;
     private final long everyMillis;
     private final FollowListener listener;
     private long retryNanos = System.nanoTime(); // No periodic backup starts before this time.
@@ -43,12 +46,18 @@ public final class BackupScheduler implements AutoCloseable {
     private @Nullable Thread thread; // The most recently started backup thread.
 
     BackupScheduler(
-            AdminClient requests, Tasks tasks, BackupDirectory directory, long everyMillis, FollowListener listener) {
+            AdminClient requests,
+            Tasks tasks,
+            BackupDirectory directory,
+            DirectoryLock lock,
+            long everyMillis,
+            FollowListener listener) {
         this.requests = requests;
         this.lease = new BackupLease(requests);
         lease.holdLogs();
         this.tasks = tasks;
         this.directory = directory;
+        this.lock = lock;
         this.everyMillis = everyMillis;
         this.listener = listener;
     }
@@ -66,8 +75,11 @@ public final class BackupScheduler implements AutoCloseable {
         isRequested = true;
     }
 
-    /** Begins a backup if one is due. {@return the newest finished backup} */
+    /** Keeps the directory locked, and begins a backup if one is due. {@return the newest finished backup} */
     BackupHeader poll(BackupHeader newest) throws IOException {
+        if (lock.isLost() && !lock.renew(OwnerOnly.file(directory.place()))) {
+            throw ContinuousBackup.inUse(directory.place());
+        }
         FutureTask<BackupHeader> task = running;
         if (task == null
                 && (isRequested || isDue(newest.writtenMillis(), System.currentTimeMillis(), everyMillis))

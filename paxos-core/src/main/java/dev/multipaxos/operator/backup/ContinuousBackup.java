@@ -63,17 +63,18 @@ public final class ContinuousBackup {
         BackupDirectory directory = new BackupDirectory(PrivateFiles.createDirectory(place));
         try (DirectoryLock lock = DirectoryLock.exclusive(place, "LOCK", OwnerOnly.file(place))) {
             if (lock == null) {
-                throw new IOException(place + " is in use by another continuous backup");
+                throw inUse(place);
             }
             ClusterProbe probe = new ClusterProbe(requests.forGroup(null), members);
             BackupHeader any = directory.newestHeader();
             String only = Objects.requireNonNullElse(requests.name(), "");
             if (any == null ? BackupWriter.isOfHosts(probe, requests) : any.isOfHosts() || !only.isEmpty()) {
-                HostContinuousBackup.run(probe, directory, only, every, options, listener, waitsAtStart && any != null);
+                HostContinuousBackup.run(
+                        probe, directory, lock, only, every, options, listener, waitsAtStart && any != null);
                 return;
             }
             try (BackupScheduler backups = new BackupScheduler(
-                    requests, () -> new BackupTask(probe, options), directory, every.toMillis(), listener)) {
+                    requests, () -> new BackupTask(probe, options), directory, lock, every.toMillis(), listener)) {
                 ContinuousBackup copy = new ContinuousBackup(probe, directory, options, backups, listener);
                 if (!waitsAtStart) {
                     copy.source.address();
@@ -85,6 +86,10 @@ public final class ContinuousBackup {
                 throw e;
             }
         }
+    }
+
+    static IOException inUse(Path place) {
+        return new IOException(place + " is in use by another continuous backup");
     }
 
     private ContinuousBackup(

@@ -14,6 +14,7 @@ import dev.multipaxos.operator.restore.BackupScan;
 import dev.multipaxos.operator.restore.BackupSource;
 import dev.multipaxos.operator.restore.HostBackupSource;
 import dev.multipaxos.operator.restore.RestorePoint;
+import dev.multipaxos.util.DirectoryLock;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.catalog.BackupEntry;
 import dev.multipaxos.wire.stored.BackupHeader;
@@ -65,6 +66,7 @@ final class HostContinuousBackup {
     private HostContinuousBackup(
             ClusterProbe probe,
             BackupDirectory directory,
+            DirectoryLock lock,
             String only,
             Duration every,
             BackupSettings options,
@@ -76,7 +78,8 @@ final class HostContinuousBackup {
         this.options = options;
         this.listener = listener;
         this.files = new LogFileWriter(directory, probe, options.keys());
-        this.backups = new BackupScheduler(probe.requests(), this::beginBackup, directory, every.toMillis(), listener);
+        this.backups =
+                new BackupScheduler(probe.requests(), this::beginBackup, directory, lock, every.toMillis(), listener);
     }
 
     /**
@@ -88,13 +91,14 @@ final class HostContinuousBackup {
     static void run(
             ClusterProbe probe,
             BackupDirectory directory,
+            DirectoryLock lock,
             String only,
             Duration every,
             BackupSettings options,
             FollowListener listener,
             boolean waitsAtStart)
             throws IOException {
-        HostContinuousBackup copy = new HostContinuousBackup(probe, directory, only, every, options, listener);
+        HostContinuousBackup copy = new HostContinuousBackup(probe, directory, lock, only, every, options, listener);
         try (copy.backups;
                 copy.files) {
             String reported = "";

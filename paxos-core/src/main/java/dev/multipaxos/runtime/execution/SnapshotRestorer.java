@@ -12,12 +12,9 @@ import dev.multipaxos.wire.stored.SnapshotCodec;
 import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.function.BooleanSupplier;
-import java.util.zip.CRC32C;
-import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 

@@ -1,6 +1,5 @@
 package dev.multipaxos.runtime.group;
 
-import dev.multipaxos.runtime.journal.VolumeMarker;
 import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
@@ -37,6 +36,7 @@ import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.execution.VersionRequirement;
+import dev.multipaxos.runtime.journal.VolumeMarker;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.leadership.SlowdownDetector;
 import dev.multipaxos.runtime.leadership.TermTracker;
@@ -567,7 +567,8 @@ public final class GroupRuntime<C, R> {
                 .lag(Duration.ofNanos(lags ? assembly.fitnessReports().lagNanos() : 0))
                 .logTime(Instant.ofEpochMilli(assembly.execution().logTimeMillis()))
                 .rebuilding(why == null && lacksData())
-                .damaged((why == null && assembly.snapshots().isDamaged()) || !missingMarker.isEmpty()).missingMarker(missingMarker)
+                .damaged((why == null && assembly.snapshots().isDamaged()) || !missingMarker.isEmpty())
+                .missingMarker(missingMarker)
                 .cursors(cursors())
                 .workProblems(workProblems == null ? List.of() : workProblems.describe())
                 .snapshotSlot(snapshot.slot())

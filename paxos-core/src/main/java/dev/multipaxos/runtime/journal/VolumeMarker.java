@@ -36,6 +36,7 @@ public final class VolumeMarker {
 
     /** Looks for the file, which may block. */
     synchronized void check() {
-        missing = file == null || Files.exists(file) ? "" : file.toAbsolutePath().toString();
+        missing =
+                file == null || Files.exists(file) ? "" : file.toAbsolutePath().toString();
     }
 }

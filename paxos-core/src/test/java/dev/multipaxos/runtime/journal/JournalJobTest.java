@@ -59,6 +59,35 @@ class JournalJobTest {
                 new Meters(1, clock));
     }
 
+    @Test
+    void only_the_journal_thread_maintains_a_storage_whose_writes_never_pause() throws Exception {
+        JournalJob job = job(OnLoop.ALWAYS);
+        assertThat(isWrittenOnLoop(job)).isTrue();
+        job.step();
+        clock.nanos += JournalJob.MAINTENANCE_NANOS;
+
+        assertThat(isWrittenOnLoop(job)).isTrue();
+        assertThat(journal.idles).isZero();
+        job.step();
+
+        assertThat(journal.idles).isOne();
+    }
+
+    @Test
+    void a_check_of_the_files_waits_for_the_journal_thread_even_if_the_loop_always_writes() throws Exception {
+        JournalJob job = job(OnLoop.ALWAYS);
+        List<String> checks = new ArrayList<>();
+
+        job.submitOffLoop(() -> checks.add("checked"));
+        job.append(new Record.Accepted(1, PROMISED, Value.NO_OP), PROMISED);
+        job.sync(1);
+
+        assertThat(job.writer().durable()).isOne();
+        assertThat(checks).isEmpty();
+        job.step();
+        assertThat(checks).hasSize(1);
+    }
+
     private void forcesTake(long micros) {
         journal.atSync = () -> clock.nanos += TimeUnit.MICROSECONDS.toNanos(micros);
     }

@@ -80,6 +80,7 @@ class StatusTextFormatTest {
             .storeBlockers(List.of("a long transaction"))
             .trimObstacle("a snapshot hangs")
             .damaged(true)
+            .missingMarker("/data/VOLUME")
             .connected(List.of(4, 6))
             .roundTrips(Map.of(4, Duration.ofNanos(40), 6, Duration.ofNanos(41)))
             .lags(Map.of(4, Duration.ofNanos(42)))
@@ -151,6 +152,7 @@ class StatusTextFormatTest {
             storeBlocker a long transaction
             trimObstacle a snapshot hangs
             damaged true
+            missingMarker /data/VOLUME
             connected 4,6
             roundTripNanos 4 40
             roundTripNanos 6 41

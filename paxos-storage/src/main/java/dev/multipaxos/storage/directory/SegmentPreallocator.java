@@ -1,6 +1,5 @@
 package dev.multipaxos.storage.directory;
 
-import java.util.Objects;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.storage.disk.Disk;
 import dev.multipaxos.storage.disk.DiskFile;
@@ -16,6 +15,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -85,7 +85,12 @@ public final class SegmentPreallocator {
      * @param file the open file
      * @param key the {@linkplain Disk#fileKey key} of that file
      */
-    public record Spare(long segment, int bytes, boolean usedBefore, DiskFile file, @Nullable Object key) {
+    public record Spare(
+            long segment,
+            int bytes,
+            boolean usedBefore,
+            DiskFile file,
+            @Nullable Object key) {
         public String name() {
             return Segment.name(segment);
         }
@@ -276,7 +281,8 @@ public final class SegmentPreallocator {
         made(false);
         DiskFile reserved = diskReserve.become(Segment.name(segment), bytesMin);
         if (reserved != null) {
-            return new Spare(segment, Math.toIntExact(reserved.size()), false, reserved, disk.fileKey(Segment.name(segment)));
+            return new Spare(
+                    segment, Math.toIntExact(reserved.size()), false, reserved, disk.fileKey(Segment.name(segment)));
         } else if (full != null) {
             throw full;
         }

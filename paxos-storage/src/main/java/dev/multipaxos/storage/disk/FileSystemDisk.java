@@ -1,6 +1,5 @@
 package dev.multipaxos.storage.disk;
 
-import java.util.Objects;
 import dev.multipaxos.util.DirectoryLock;
 import java.io.Closeable;
 import java.io.File;
@@ -17,6 +16,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 

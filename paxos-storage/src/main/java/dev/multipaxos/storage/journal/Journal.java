@@ -1,6 +1,5 @@
 package dev.multipaxos.storage.journal;
 
-import org.jspecify.annotations.Nullable;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.storage.crypto.ContentCipher;
 import dev.multipaxos.storage.crypto.SegmentKeys;
@@ -20,6 +19,7 @@ import dev.multipaxos.storage.io.Writes;
 import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**

@@ -1,6 +1,5 @@
 package dev.multipaxos.storage.journal;
 
-import java.util.TreeSet;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage.RecordVisitor;
 import dev.multipaxos.spi.StorageException;
@@ -28,6 +27,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

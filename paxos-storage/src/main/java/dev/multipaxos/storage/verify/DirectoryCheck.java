@@ -1,14 +1,14 @@
 package dev.multipaxos.storage.verify;
 
-import dev.multipaxos.storage.io.StorageErrors;
-import dev.multipaxos.storage.disk.Disk;
 import dev.multipaxos.spi.DurableStorage.DamageListener;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.storage.directory.SegmentPreallocator;
 import dev.multipaxos.storage.directory.StorageDirectory;
+import dev.multipaxos.storage.disk.Disk;
 import dev.multipaxos.storage.disk.DiskFile;
 import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.storage.format.SlotIndex;
+import dev.multipaxos.storage.io.StorageErrors;
 import dev.multipaxos.storage.journal.Journal;
 import dev.multipaxos.storage.snapshot.FileSnapshots;
 import dev.multipaxos.util.OneLineLog;

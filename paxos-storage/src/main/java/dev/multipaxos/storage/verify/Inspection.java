@@ -1,6 +1,5 @@
 package dev.multipaxos.storage.verify;
 
-import dev.multipaxos.storage.io.StorageErrors;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.crypto.ContentCipher;
@@ -19,6 +18,7 @@ import dev.multipaxos.storage.format.SegmentScan;
 import dev.multipaxos.storage.format.SnapshotName;
 import dev.multipaxos.storage.inspect.DirectoryVisitor;
 import dev.multipaxos.storage.io.RedundantFile;
+import dev.multipaxos.storage.io.StorageErrors;
 import dev.multipaxos.storage.journal.JournalRecovery;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -158,6 +158,18 @@ public final class MemoryDisk implements Disk {
         forcedNames.remove(name);
     }
 
+    /** {@return a directory to which all files have moved} Open files stay open. */
+    public synchronized MemoryDisk moveAway() {
+        MemoryDisk target = new MemoryDisk();
+        target.ids = ids.split();
+        target.names = names;
+        target.forcedNames = new TreeMap<>(names);
+        names = new TreeMap<>();
+        forcedNames = new TreeMap<>();
+        unforced.clear();
+        return target;
+    }
+
     /** {@return the backing array of a file, which the caller may modify} */
     public synchronized byte[] bytes(String name) {
         return content(names, name).now;

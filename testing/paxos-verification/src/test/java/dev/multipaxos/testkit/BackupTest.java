@@ -92,6 +92,9 @@ class BackupTest {
                             .hasMessageContaining("is in use by another continuous backup");
                 }
                 assertThat(LockProbe.isLocked(backups.resolve("LOCK"))).isTrue();
+                Files.delete(backups.resolve("LOCK"));
+                Cluster.await(() -> Files.exists(backups.resolve("LOCK")));
+                assertThat(LockProbe.isLocked(backups.resolve("LOCK"))).isTrue();
             } finally {
                 backupThread.interrupt();
             }

@@ -79,16 +79,53 @@ class LostFileHealthTest {
         }
     }
 
-    @Test
-    void a_member_is_not_safe_to_stop_until_it_has_replaced_a_deleted_journal(@TempDir Path data) throws IOException {
+    private void startThree(Path data) throws IOException {
         LocalNetwork network = new LocalNetwork(1);
         for (int id = 1; id <= 3; id++) {
             nodes.add(PaxosNode.builder(new Counter("node"), Codec.utf8(), Codec.int64())
                     .member(id, Membership.of("1=local:1", "2=local:2", "3=local:3"))
                     .transport(network.transport(id))
                     .storage(FileStorage.at(data.resolve("n" + id)).withSegmentBytes(64 << 10))
+                    .requireMarker(Files.createFile(data.resolve("VOLUME" + id)))
                     .start());
         }
+    }
+
+    @Test
+    void a_member_is_not_safe_to_stop_while_its_marker_is_missing(@TempDir Path data) throws IOException {
+        startThree(data);
+        await(() -> nodes.get(0).checkStopSafety(LONG).join().isSafe());
+        Path marker = data.resolve("VOLUME3");
+
+        Files.delete(marker);
+
+        await(() -> nodes.get(2).status().health().has(NodeHealth.Reason.STORAGE_DAMAGED));
+        assertThat(nodes.get(2).status().health().toString()).contains(marker.toString());
+        assertThat(nodes.get(0).checkStopSafety(LONG).join().isSafeToStop(3)).isFalse();
+        Files.createFile(marker);
+        await(() -> nodes.get(0).checkStopSafety(LONG).join().isSafe());
+    }
+
+    @Test
+    void a_host_reports_its_missing_marker(@TempDir Path data) throws IOException {
+        Path marker = Files.createFile(data.resolve("VOLUME"));
+        try (PaxosHost host = PaxosHost.builder()
+                .member(1, Membership.of("1=local:1"))
+                .types(GroupType.of("counter", Counter::new, Codec.utf8(), Codec.int64()))
+                .transport(new LocalNetwork(1).transport(1))
+                .storage(FileStorage.at(data).withSegmentBytes(64 << 10))
+                .requireMarker(marker)
+                .start()) {
+            Files.delete(marker);
+
+            await(() -> host.status().health().has(NodeHealth.Reason.STORAGE_DAMAGED));
+            assertThat(host.status().health().toString()).contains(marker.toString());
+        }
+    }
+
+    @Test
+    void a_member_is_not_safe_to_stop_until_it_has_replaced_a_deleted_journal(@TempDir Path data) throws IOException {
+        startThree(data);
         PaxosNode<String, Long> damaged = nodes.get(2);
         damaged.propose("x").join();
         await(() -> nodes.get(0).checkStopSafety(LONG).join().isSafe());

@@ -157,10 +157,25 @@ class SnapshotShortcutsTest {
         assertThat(fresh.isRestored).isFalse();
     }
 
+    @Test
+    void unread_bytes_stop_no_member_and_a_corrected_restore_reads_the_snapshot_again() {
+        PaxosNode<String, Long> provider = bootstrap(Program.RIGHT);
+        write(provider);
+        MemoryStorage disk = new MemoryStorage();
+        Count partial = new Count(Program.READS_NOTHING);
+        try (PaxosNode<String, Long> member = start(3, partial, disk)) {
+            provider.members().add(3).future().join();
+            assertThat(partial.isRestored).isTrue();
+            assertThat(member.status().failure()).isNull();
+        }
+
+        assertComplete(start(3, new Count(Program.RIGHT), disk.crash()));
+    }
+
+    @Test
     @Tag("slow")
-    @ParameterizedTest
-    @EnumSource(names = {"THROWS", "READS_NOTHING"})
-    void a_new_member_with_a_broken_restore_stops_and_then_catches_up_from_the_log(Program program) {
+    void a_new_member_with_a_broken_restore_stops_and_then_catches_up_from_the_log() {
+        Program program = Program.THROWS;
         PaxosNode<String, Long> provider = bootstrap(program);
         write(provider);
         MemoryStorage disk = new MemoryStorage();

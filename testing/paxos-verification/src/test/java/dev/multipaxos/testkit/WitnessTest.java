@@ -61,6 +61,20 @@ class WitnessTest {
     }
 
     @Test
+    void the_leader_takes_a_snapshot_for_a_witness_and_keeps_its_fallback() throws Exception {
+        cluster.retention = Retention.defaults();
+        cluster.start(1);
+        cluster.start(2);
+        try (PaxosNode<Void, Void> witness = startWitness()) {
+            fill(cluster.node(1));
+
+            Cluster.await(() -> witness.status().snapshot().slot() > 0);
+            assertThat(cluster.disk(1).snapshots().latest(1)).isNull();
+            assertThat(cluster.disk(2).snapshots().latest(1)).isNull();
+        }
+    }
+
+    @Test
     void the_cluster_survives_the_loss_of_any_one_member() throws Exception {
         cluster.start(1);
         cluster.start(2);

@@ -5,7 +5,6 @@ import dev.multipaxos.testkit.sim.DataDirectory.FileKind;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.SplittableRandom;
 
 /** One run of {@link DamagedFilesTest}. The seed selects everything that the {@link Case} leaves open. */
@@ -17,12 +16,14 @@ final class DamageScenario {
     static final int LARGE_BYTES = 70_000; // A host stores a snapshot of this size as a file.
 
     /** A cell of the matrix. */
-    record Case(boolean isHost, boolean isEncrypted, FileKind file, Damage damage, boolean isRunning, boolean isOnAll) implements DamagedFilesTest.Case {
+    record Case(boolean isHost, boolean isEncrypted, FileKind file, Damage damage, boolean isRunning, boolean isOnAll)
+            implements DamagedFilesTest.Case {
 
         @Override
         public void run(long seed) throws IOException {
             new DamageScenario(this, seed).run();
         }
+
         @Override
         public String toString() {
             return (isHost ? "hosts-" : "nodes-") + (isEncrypted ? "encrypted-" : "plain-") + file + "-" + damage

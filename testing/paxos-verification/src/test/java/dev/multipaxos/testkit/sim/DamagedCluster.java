@@ -1,6 +1,5 @@
 package dev.multipaxos.testkit.sim;
 
-import dev.multipaxos.operator.SurvivingStores;
 import static java.util.stream.Collectors.joining;
 
 import dev.multipaxos.Member;
@@ -9,6 +8,7 @@ import dev.multipaxos.NodeHealth;
 import dev.multipaxos.Timing;
 import dev.multipaxos.operator.Restoration;
 import dev.multipaxos.operator.RestoredGroup;
+import dev.multipaxos.operator.SurvivingStores;
 import dev.multipaxos.storage.FileStorage;
 import java.io.IOException;
 import java.time.Duration;
@@ -107,10 +107,11 @@ final class DamagedCluster {
     }
 
     private boolean hasAll(DamagedMember member) {
-        return member.isWitness || member.numbers().stream()
-                .filter(acknowledged::containsKey)
-                .toList()
-                .equals(List.copyOf(acknowledged.keySet()));
+        return member.isWitness
+                || member.numbers().stream()
+                        .filter(acknowledged::containsKey)
+                        .toList()
+                        .equals(List.copyOf(acknowledged.keySet()));
     }
 
     private boolean isWhole() {
@@ -136,12 +137,16 @@ final class DamagedCluster {
 
     /** Checks that no running member still reports lost files. */
     void checkRepaired() {
-        check(members.stream().noneMatch(member -> member.has(NodeHealth.Reason.STORAGE_DAMAGED)), "a repair does not end");
+        check(
+                members.stream().noneMatch(member -> member.has(NodeHealth.Reason.STORAGE_DAMAGED)),
+                "a repair does not end");
     }
 
     /** Takes a snapshot on each member that can. */
     void snapshot() {
-        members.stream().filter(member -> setup.isHost() || !member.isWitness).forEach(member -> await(member.snapshot()));
+        members.stream()
+                .filter(member -> setup.isHost() || !member.isWitness)
+                .forEach(member -> await(member.snapshot()));
     }
 
     private boolean becomes(BooleanSupplier condition) {
@@ -168,7 +173,8 @@ final class DamagedCluster {
      */
     boolean recover(List<SimulatedDisk> disks, boolean mayLose) throws IOException {
         List<DamagedMember> owners = setup.layout().hasStores() ? List.copyOf(members) : List.of();
-        SurvivingStores stores = replica -> owners.stream().map(owner -> owner.stored(replica.store())).toList();
+        SurvivingStores stores = replica ->
+                owners.stream().map(owner -> owner.stored(replica.store())).toList();
         List<SimulatedDisk> usable = new ArrayList<>();
         long bestSlot = 0;
         for (SimulatedDisk disk : disks) {
@@ -186,8 +192,9 @@ final class DamagedCluster {
         }
         List<FileStorage> survivors =
                 usable.stream().map(disk -> setup.storage(disk.copy())).toList();
-        try (Restoration restoration =
-                setup.isHost() ? Restoration.ofSurvivingHosts(survivors, stores) : Restoration.ofSurvivor(survivors.get(0), stores)) {
+        try (Restoration restoration = setup.isHost()
+                ? Restoration.ofSurvivingHosts(survivors, stores)
+                : Restoration.ofSurvivor(survivors.get(0), stores)) {
             long slot = slotOf(restoration);
             boolean loses = acknowledged.values().removeIf(its -> its > slot);
             check(mayLose || !loses, "the recovery ends at slot " + slot + ", although the disks have more");

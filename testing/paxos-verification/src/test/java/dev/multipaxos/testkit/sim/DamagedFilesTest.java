@@ -1,12 +1,12 @@
 package dev.multipaxos.testkit.sim;
 
-import dev.multipaxos.testkit.sim.MoveScenario.Moment;
-import dev.multipaxos.testkit.sim.MoveScenario.Move;
-import dev.multipaxos.testkit.sim.DamagedMember.Layout;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.testkit.sim.DamagedMember.Layout;
 import dev.multipaxos.testkit.sim.DataDirectory.Damage;
 import dev.multipaxos.testkit.sim.DataDirectory.FileKind;
+import dev.multipaxos.testkit.sim.MoveScenario.Moment;
+import dev.multipaxos.testkit.sim.MoveScenario.Move;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -93,7 +93,8 @@ class DamagedFilesTest {
         for (FileKind file : FileKind.values()) {
             for (Damage damage : Damage.values()) {
                 for (int bits = 0; bits < 16; bits++) {
-                    cases.add(new DamageScenario.Case((bits & 8) > 0, (bits & 4) > 0, file, damage, (bits & 2) > 0, (bits & 1) > 0));
+                    cases.add(new DamageScenario.Case(
+                            (bits & 8) > 0, (bits & 4) > 0, file, damage, (bits & 2) > 0, (bits & 1) > 0));
                 }
             }
         }

@@ -1,15 +1,11 @@
 package dev.multipaxos.testkit.sim;
 
-import dev.multipaxos.NodeHealth;
-import java.util.stream.Stream;
-import java.util.Locale;
-import java.util.HashMap;
-import java.util.Map;
 import static java.util.Objects.requireNonNull;
 
 import dev.multipaxos.Codec;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.Limits;
+import dev.multipaxos.NodeHealth;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Timing;
 import dev.multipaxos.runtime.host.HostedGroup;
@@ -19,9 +15,13 @@ import dev.multipaxos.testkit.sim.AutomaticProcess.Config;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
@@ -65,7 +65,12 @@ final class DamagedMember {
 
     /** What the members of a cluster have in common. */
     record Setup(
-            boolean isHost, Layout layout, boolean isEncrypted, int paddingBytes, AddressNetwork network, SplittableRandom random) {
+            boolean isHost,
+            Layout layout,
+            boolean isEncrypted,
+            int paddingBytes,
+            AddressNetwork network,
+            SplittableRandom random) {
         FileStorage storage(SimulatedDisk disk) {
             FileStorage plain =
                     FileStorage.on(disk, Runnable::run, random::nextLong).withSegmentBytes(SEGMENT_BYTES);
@@ -109,7 +114,8 @@ final class DamagedMember {
         failure = null;
         FileStorage files = setup.storage(directory.disk);
         storage = files;
-        NumberList machine = setup.isHost() ? null : setup.layout().hasStores() ? stored(0) : new NumberList(setup.paddingBytes());
+        NumberList machine =
+                setup.isHost() ? null : setup.layout().hasStores() ? stored(0) : new NumberList(setup.paddingBytes());
         guarded(() -> process = new DiscoveredProcess<>(
                 new Config(address, list, "", directory.disk, true),
                 address,

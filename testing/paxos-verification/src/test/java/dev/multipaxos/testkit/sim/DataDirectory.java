@@ -1,6 +1,5 @@
 package dev.multipaxos.testkit.sim;
 
-import java.util.function.Predicate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.bytes.Bytes;
@@ -17,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /** A member's data directory as another program sees it: files that can be classified, copied and damaged. */
 final class DataDirectory {
@@ -163,7 +163,8 @@ final class DataDirectory {
     /** {@return how many more bytes fit into the active segment} */
     long roomBytes() throws IOException {
         Layout layout = layout();
-        return DamagedMember.SEGMENT_BYTES - layout.ends.getOrDefault(layout.segments.get(layout.segments.size() - 1), 0L);
+        return DamagedMember.SEGMENT_BYTES
+                - layout.ends.getOrDefault(layout.segments.get(layout.segments.size() - 1), 0L);
     }
 
     // ---- moves

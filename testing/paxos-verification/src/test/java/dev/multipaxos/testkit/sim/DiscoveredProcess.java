@@ -1,6 +1,5 @@
 package dev.multipaxos.testkit.sim;
 
-import dev.multipaxos.runtime.execution.WitnessStateMachine;
 import static java.util.Objects.requireNonNull;
 
 import dev.multipaxos.GroupType;
@@ -18,6 +17,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.config.NodeSettings;
+import dev.multipaxos.runtime.execution.WitnessStateMachine;
 import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.host.HostRuntime;
 import dev.multipaxos.runtime.host.HostSettings;
@@ -124,8 +124,8 @@ class DiscoveredProcess<C, R> {
         options.groupsMax = 100;
         adjustment.accept(options);
         guarded(() -> {
-            discovery =
-                    ClusterDiscovery.begin(new ClusterDiscovery.Settings("process", options, application.isWitness(), false), network);
+            discovery = ClusterDiscovery.begin(
+                    new ClusterDiscovery.Settings("process", options, application.isWitness(), false), network);
             if (discovery == null) {
                 open(options);
             }
@@ -138,15 +138,27 @@ class DiscoveredProcess<C, R> {
         if (isHost) {
             host = HostRuntime.open(
                     new HostSettings(
-                            options, List.of(application.type()), new HostListener() {}, null, config.zone(), application.isWitness()),
+                            options,
+                            List.of(application.type()),
+                            new HostListener() {},
+                            null,
+                            config.zone(),
+                            application.isWitness()),
                     network);
         } else {
-            NodeSettings<?, ?> settings = application.isWitness() ? new NodeSettings<>(options, new NodeListener() {}, new WitnessStateMachine(), WitnessStateMachine.CODEC, WitnessStateMachine.CODEC) : new NodeSettings<>(
-                    options,
-                    new NodeListener() {},
-                    requireNonNull(application.machine()),
-                    application.type().commands(),
-                    application.type().answers());
+            NodeSettings<?, ?> settings = application.isWitness()
+                    ? new NodeSettings<>(
+                            options,
+                            new NodeListener() {},
+                            new WitnessStateMachine(),
+                            WitnessStateMachine.CODEC,
+                            WitnessStateMachine.CODEC)
+                    : new NodeSettings<>(
+                            options,
+                            new NodeListener() {},
+                            requireNonNull(application.machine()),
+                            application.type().commands(),
+                            application.type().answers());
             node = SteppedNode.start(NodeStart.complete(settings), new Wiring() {
                 @Override
                 public TimeSource time() {

@@ -43,7 +43,8 @@ final class MoveScenario {
     }
 
     /** A cell of the matrix. If only one member is affected, it is the last one, which may be a witness. */
-    record Case(boolean isHost, Layout layout, Move move, Moment moment, boolean isOnAll) implements DamagedFilesTest.Case {
+    record Case(boolean isHost, Layout layout, Move move, Moment moment, boolean isOnAll)
+            implements DamagedFilesTest.Case {
 
         @Override
         public void run(long seed) throws IOException {
@@ -52,7 +53,8 @@ final class MoveScenario {
 
         @Override
         public String toString() {
-            return (isHost ? "hosts-" : "nodes-") + "moved-" + layout + "-" + move + "-" + moment + (isOnAll ? "-all" : "-one");
+            return (isHost ? "hosts-" : "nodes-") + "moved-" + layout + "-" + move + "-" + moment
+                    + (isOnAll ? "-all" : "-one");
         }
     }
 
@@ -206,7 +208,8 @@ final class MoveScenario {
             directory.moveBack();
         });
         cluster.check(
-                cluster.recover(victims.stream().map(member -> member.directory.disk).toList(), false),
+                cluster.recover(
+                        victims.stream().map(member -> member.directory.disk).toList(), false),
                 "the recovery refuses all directories");
     }
 

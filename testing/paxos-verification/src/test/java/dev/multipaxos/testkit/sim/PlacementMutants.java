@@ -122,7 +122,7 @@ final class PlacementMutants {
                                 "WITNESS_HOST_KEEPS_THE_LOG",
                                 "a group with a durable state machine takes no snapshot for its witness, whose journal"
                                         + " then grows without bound",
-                                "HostedSnapshots.isHosted(store)",
+                                "isWitness || HostedSnapshots.isHosted(store)",
                                 "false")
                         .foundBy(HOSTS + "a_witness_keeps_its_journal_short_and_never_leads"));
     }

@@ -35,7 +35,8 @@ final class StoredNumberList extends NumberList implements DurableStateMachine<S
 
     @Override
     public void executed(long slot, List<Entry> changed) {
-        changed.forEach(entry -> store.entries.compute(entry.key(), (key, old) -> entry.value() == null ? null : entry));
+        changed.forEach(
+                entry -> store.entries.compute(entry.key(), (key, old) -> entry.value() == null ? null : entry));
         store.numbers = List.copyOf(numbers);
         store.slot = slot;
     }
