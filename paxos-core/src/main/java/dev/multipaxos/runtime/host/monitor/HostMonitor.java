@@ -142,9 +142,11 @@ public final class HostMonitor {
     /** Returns one obstacle, so that the size of a status does not depend on the number of groups. */
     private String trimObstacle() {
         String ofCatalog = catalog.trimObstacle(journal.position(), journal.space());
+        boolean waitsForGroup = catalog.assembly().snapshots().isQueued(); // A group holds the snapshot thread.
         List<String> all = Stream.of(
-                        Stream.of(ofCatalog),
+                        Stream.of(waitsForGroup ? "" : ofCatalog),
                         source.trimObstacles(),
+                        Stream.of(waitsForGroup ? ofCatalog : ""),
                         journal.trimObstacles().sorted())
                 .flatMap(some -> some.filter(obstacle -> !obstacle.isEmpty()))
                 .toList();
