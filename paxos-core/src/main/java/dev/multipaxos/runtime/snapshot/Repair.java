@@ -137,6 +137,11 @@ final class Repair {
         return running;
     }
 
+    /** {@return whether a snapshot of this slot replaces all that was lost when the last repair began} */
+    boolean isCoveredBy(long slot) {
+        return slot >= repairedSlot;
+    }
+
     /** Records that the snapshot in progress has succeeded, or was not needed. */
     void succeeded() {
         if (running || !due) {

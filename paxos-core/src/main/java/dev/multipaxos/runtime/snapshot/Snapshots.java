@@ -625,8 +625,8 @@ public final class Snapshots implements Deadlines.Task {
     }
 
     private void endWaitIfCovered() {
-        if (view.slot() >= awaitedSlot) {
-            awaitsMemberSnapshot = false;
+        awaitsMemberSnapshot = view.slot() < awaitedSlot;
+        if (repair.isCoveredBy(view.slot())) {
             repair.succeeded();
         }
     }
