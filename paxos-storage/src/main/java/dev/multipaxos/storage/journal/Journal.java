@@ -189,8 +189,8 @@ public final class Journal {
         int bytes = (int) batch.bytes();
         Writes.all(file, sources, end);
         file.sync(false);
-        directory.checkNotTakenOver();
         number++;
+        directory.checkNotTakenOver();
         synchronized (index) {
             crc = batch.publish(index, end, crc);
             updateLimit();
