@@ -188,6 +188,11 @@ public final class GroupType<S extends StateMachine<C, R>, C, R> {
         }
 
         @Override
+        public String checkStoreFiles() {
+            return function instanceof StoreReporter reporter ? reporter.checkStoreFiles() : "";
+        }
+
+        @Override
         public boolean maintains(String group) {
             return function instanceof HostUpkeep upkeep && upkeep.maintains(group);
         }

@@ -78,7 +78,10 @@ final class StopSafetyRule {
     }
 
     private @Nullable String whyUnsafe(int member) {
-        if (!furthest.membership().isSettled()) {
+        if (isEveryCopyDamaged()) {
+            return "every member that responds and holds the state has lost files, so stop none: they may have the"
+                    + " last copies open. Their logs name the files";
+        } else if (!furthest.membership().isSettled()) {
             return "a membership change is in progress";
         }
         NodeStatus.Members membership =
@@ -88,6 +91,16 @@ final class StopSafetyRule {
         }
         String needed = Redundancy.of(membership, responses).whyNeeded(member, available);
         return needed != null ? needed : whyNoRestart(member);
+    }
+
+    private boolean isEveryCopyDamaged() {
+        List<NodeStatus> holders = responses.values().stream()
+                .filter(status -> status.role() != NodeStatus.Role.STOPPED
+                        && !status.membership().isWitness()
+                        && !status.log().rebuilding())
+                .toList();
+        return !holders.isEmpty()
+                && holders.stream().allMatch(status -> status.storage().damaged());
     }
 
     /**

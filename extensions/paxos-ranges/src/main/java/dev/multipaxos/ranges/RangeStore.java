@@ -58,7 +58,8 @@ public interface RangeStore {
 
     /**
      * An open store. Thread-safe. A crash may undo the changes since the last flush, but if a change survives, all
-     * earlier changes must survive too.
+     * earlier changes must survive too. If it is a {@link dev.multipaxos.StoreReporter}, the server lets it check its
+     * files.
      */
     interface Open extends Reader {
 

@@ -50,6 +50,7 @@ import dev.multipaxos.runtime.peer.PeerGate;
 import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.runtime.store.QueryRunner;
+import dev.multipaxos.runtime.store.StoreFileCheck;
 import dev.multipaxos.runtime.store.StoreMonitor;
 import dev.multipaxos.runtime.store.ViewQuery;
 import dev.multipaxos.service.ClusterDisks;
@@ -103,6 +104,7 @@ public final class GroupRuntime<C, R> {
     private final Callbacks callbacks;
     private final Meters meters;
     private final @Nullable StoreMonitor stores; // null for a hosted group, because its host monitors all stores
+    private final @Nullable StoreFileCheck storeFiles;
     private final @Nullable WorkProblems workProblems; // null for a hosted group; its host uses that of the catalog
     private final RequestBudget requestBudget;
     private final AtomicLong changes = new AtomicLong(); // the number of membership changes requested so far
@@ -133,7 +135,15 @@ public final class GroupRuntime<C, R> {
         this.stores = environment.isHosted()
                 ? null
                 : new StoreMonitor(settings.storage(), callbacks::execute, time::nanoTime);
+        this.storeFiles = stores != null && settings.stateMachine() instanceof StoreReporter reporter
+                ? new StoreFileCheck(() -> List.of(List.of(reporter)), callbacks::execute, time::nanoTime)
+                : null;
         this.workProblems = environment.isHosted() ? null : new WorkProblems();
+    }
+
+    /** {@return the check of a node's store; null if it has none, and for a hosted group} */
+    public @Nullable StoreFileCheck storeFiles() {
+        return storeFiles;
     }
 
     /** Implements {@link dev.multipaxos.PaxosNode#propose(Object, Duration)}. */
@@ -549,6 +559,7 @@ public final class GroupRuntime<C, R> {
         if (stores != null && settings.stateMachine() instanceof StoreReporter reporter) {
             stores.addTo(status, List.of(List.of(reporter)));
         }
+        boolean isStoreDamaged = why == null && storeFiles != null && storeFiles.pollDamaged();
         return status.node(settings.node())
                 .group(settings.group())
                 .role(why == null ? view.role() : Role.STOPPED)
@@ -563,7 +574,7 @@ public final class GroupRuntime<C, R> {
                 .lag(Duration.ofNanos(lags ? assembly.fitnessReports().lagNanos() : 0))
                 .logTime(Instant.ofEpochMilli(assembly.execution().logTimeMillis()))
                 .rebuilding(why == null && lacksData())
-                .damaged(why == null && assembly.snapshots().isDamaged())
+                .damaged(isStoreDamaged || (why == null && assembly.snapshots().isDamaged()))
                 .cursors(cursors())
                 .workProblems(workProblems == null ? List.of() : workProblems.describe())
                 .snapshotSlot(snapshot.slot())

@@ -20,6 +20,7 @@ import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.memory.OutOfMemoryGuard;
 import dev.multipaxos.runtime.node.TransportThreadLoop;
 import dev.multipaxos.runtime.snapshot.Snapshots;
+import dev.multipaxos.runtime.store.StoreFileCheck;
 import dev.multipaxos.runtime.store.StoreMonitor;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.util.OneLineLog;
@@ -147,6 +148,9 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
         this.calls = new HostCalls(this, parts);
         this.clients = new Clients(this, parts, groupReconciler);
         this.leaderBalancer = new LeaderBalancer(parts, catalogMember.fitnessReports(), peers, nowNanos);
+        StoreFileCheck storeFiles =
+                new StoreFileCheck(this::storeReporters, parts.callbacks()::execute, parts.time()::nanoTime);
+        parts.catalogRuntime().fileChecks().include(storeFiles);
         this.monitor = new HostMonitor(
                 this,
                 parts.catalogNode(),
@@ -155,6 +159,7 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
                 parts.requestBudget(),
                 parts.mailbox(),
                 new StoreMonitor(parts.settings().storage(), parts.callbacks()::execute, parts.time()::nanoTime),
+                storeFiles,
                 parts.time());
     }
 

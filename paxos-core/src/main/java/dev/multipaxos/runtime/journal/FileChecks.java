@@ -1,9 +1,11 @@
 package dev.multipaxos.runtime.journal;
 
 import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.store.StoreFileCheck;
 import dev.multipaxos.spi.DurableStorage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
 /**
@@ -21,11 +23,17 @@ public final class FileChecks {
     private final JournalQueue journal;
     private final Mailbox<?> mailbox;
     private final List<Runnable> waiting = new ArrayList<>();
+    private volatile Executor afterStores = Runnable::run;
 
     public FileChecks(DurableStorage storage, JournalQueue journal, Mailbox<?> mailbox) {
         this.storage = storage;
         this.journal = journal;
         this.mailbox = mailbox;
+    }
+
+    /** Makes each check begin with the files of the stores. */
+    public void include(StoreFileCheck stores) {
+        afterStores = stores::checkThen;
     }
 
     /** Runs an action on the event loop after a check, or at once if the member has stopped. Any thread. */
@@ -35,9 +43,15 @@ public final class FileChecks {
 
     /** Works like {@link #checkThen(Runnable)}, for a storage thread that other groups use too. */
     public void checkThen(LongSupplier writingNanos, Runnable action) {
-        if (writingNanos.getAsLong() > WRITING_NANOS_MAX || !mailbox.add(loop -> enqueue(action))) {
+        if (writingNanos.getAsLong() > WRITING_NANOS_MAX) {
             action.run();
+            return;
         }
+        afterStores.execute(() -> {
+            if (!mailbox.add(loop -> enqueue(action))) {
+                action.run();
+            }
+        });
     }
 
     private void enqueue(Runnable action) {

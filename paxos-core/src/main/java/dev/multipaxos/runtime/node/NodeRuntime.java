@@ -40,6 +40,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -99,6 +100,7 @@ public final class NodeRuntime<C, R> {
         this.assembly = group.assembly();
         assembly.admin().rotateKeysBy(new KeyRotationRequests(this::finishKeyRotation));
         this.fileChecks = new FileChecks(settings.storage(), assembly.storage(), assembly.mailbox());
+        Optional.ofNullable(group.storeFiles()).ifPresent(fileChecks::include);
         assembly.admin().reportStatusBy(fileChecks::checkThen);
         this.loop = new NodeLoop(settings, group, environment.meters(), time, this::onLoopEnded);
         this.threads = new NodeThreads(

@@ -70,6 +70,14 @@ public final class DiskRanges implements StoreFactory<ManagedStateMachine<Reques
     }
 
     @Override
+    public String checkStoreFiles() {
+        if (store instanceof StoreReporter opened) {
+            return opened.checkStoreFiles();
+        }
+        return location instanceof StoreReporter reporter ? reporter.checkStoreFiles() : "";
+    }
+
+    @Override
     public Set<Integer> attach(long storageId) throws IOException {
         close();
         try {

@@ -16,6 +16,7 @@ import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.monitoring.HealthLog;
 import dev.multipaxos.runtime.monitoring.ListenerDispatcher;
 import dev.multipaxos.runtime.monitoring.Meters;
+import dev.multipaxos.runtime.store.StoreFileCheck;
 import dev.multipaxos.runtime.store.StoreMonitor;
 import java.time.Duration;
 import java.util.Collection;
@@ -70,6 +71,7 @@ public final class HostMonitor {
     private final RequestBudget requests;
     private final Mailbox<?> mailbox;
     private final StoreMonitor stores;
+    private final StoreFileCheck storeFiles;
     private final Meters meters;
     private final HealthLog healthLog;
     private volatile long backlogBytes;
@@ -83,6 +85,7 @@ public final class HostMonitor {
             RequestBudget requests,
             Mailbox<?> mailbox,
             StoreMonitor stores,
+            StoreFileCheck storeFiles,
             TimeSource time) {
         int host = catalog.identity().node();
         this.source = source;
@@ -92,6 +95,7 @@ public final class HostMonitor {
         this.requests = requests;
         this.mailbox = mailbox;
         this.stores = stores;
+        this.storeFiles = storeFiles;
         this.meters = new Meters(host, time);
         this.checkedNanos = time.nanoTime();
         this.healthLog = HealthLog.ofHost(host, () -> status().health(), checkedNanos);
@@ -135,6 +139,8 @@ public final class HostMonitor {
         StopReason why = source.stopReason();
         if (why != null) {
             status.role(NodeStatus.Role.STOPPED).leader(0).failure(why.cause());
+        } else if (storeFiles.pollDamaged()) {
+            status.damaged(true);
         }
         return status.build();
     }

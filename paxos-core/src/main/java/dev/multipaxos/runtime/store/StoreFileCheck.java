@@ -1,0 +1,116 @@
+package dev.multipaxos.runtime.store;
+
+import dev.multipaxos.StoreReporter;
+import dev.multipaxos.runtime.loop.NodeLog;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+
+/**
+ * Lets the stores of a node or a host {@linkplain StoreReporter#checkStoreFiles check their files}, one check at a
+ * time. The checks run in the background, because a store's volume must not hold up the journal. Thread-safe.
+ */
+public final class StoreFileCheck {
+    private static final Logger LOG = NodeLog.of(StoreFileCheck.class);
+    private static final long INTERVAL_NANOS = 1_000_000_000;
+
+    /** No action waits for a check that has already taken this long, so that a hanging volume hides no status. */
+    private static final long CHECK_NANOS_MAX = 2_000_000_000;
+
+    private final Supplier<Collection<List<StoreReporter>>> reporters;
+    private final Executor background;
+    private final LongSupplier nanoTime;
+    private volatile List<String> losses = List.of();
+
+    // These fields are guarded by this.
+    private final List<Runnable> waiting = new ArrayList<>(); // They wait for a check that has not begun.
+    private boolean isChecking;
+    private long beganNanos;
+
+    public StoreFileCheck(
+            Supplier<Collection<List<StoreReporter>>> reporters, Executor background, LongSupplier nanoTime) {
+        this.reporters = reporters;
+        this.background = background;
+        this.nanoTime = nanoTime;
+        this.beganNanos = nanoTime.getAsLong();
+    }
+
+    /**
+     * {@return whether the last check has found lost files} This also starts the next check if that is due, so the
+     * periodic health check keeps the result current.
+     */
+    public boolean pollDamaged() {
+        if (isDue()) {
+            checkThen(() -> {});
+        }
+        return !losses.isEmpty();
+    }
+
+    private synchronized boolean isDue() {
+        return !isChecking && nanoTime.getAsLong() - beganNanos >= INTERVAL_NANOS;
+    }
+
+    /** Runs an action, on any thread, after a check that begins after this call. */
+    public void checkThen(Runnable action) {
+        if (enqueue(action)) {
+            startIfAwaited();
+        } else {
+            action.run();
+        }
+    }
+
+    private synchronized boolean enqueue(Runnable action) {
+        return (!isChecking || nanoTime.getAsLong() - beganNanos < CHECK_NANOS_MAX) && waiting.add(action);
+    }
+
+    private void startIfAwaited() {
+        List<Runnable> actions;
+        synchronized (this) {
+            if (isChecking || waiting.isEmpty()) {
+                return;
+            }
+            isChecking = true;
+            beganNanos = nanoTime.getAsLong();
+            actions = List.copyOf(waiting);
+            waiting.clear();
+        }
+        background.execute(() -> {
+            try {
+                check();
+            } finally {
+                synchronized (this) {
+                    isChecking = false;
+                }
+                startIfAwaited();
+                actions.forEach(Runnable::run);
+            }
+        });
+    }
+
+    private void check() {
+        List<String> found = reporters.get().stream()
+                .flatMap(List::stream)
+                .map(StoreFileCheck::lossOf)
+                .filter(loss -> !loss.isEmpty())
+                .sorted()
+                .toList();
+        if (found.isEmpty() && !losses.isEmpty()) {
+            LOG.info("no store lacks files any more");
+        } else if (!found.equals(losses)) {
+            LOG.error("{}{}", found.get(0), found.size() == 1 ? "" : " (" + (found.size() - 1) + " more losses)");
+        }
+        losses = found;
+    }
+
+    private static String lossOf(StoreReporter reporter) {
+        try {
+            return reporter.checkStoreFiles().strip();
+        } catch (RuntimeException e) {
+            return "the files of a store cannot be checked: " + e;
+        }
+    }
+}
