@@ -152,10 +152,17 @@ final class RecoverableStores implements SurvivingStores, Closeable {
         return ranges;
     }
 
-    /** {@return whether a directory holds a SQL member's database, whose name is in the file CURRENT} */
+    /** {@return whether a directory holds a SQL member's database} In a RocksDB store, db-N is a directory. */
     static boolean isSql(Path directory) throws IOException {
         Path current = directory.resolve("CURRENT");
-        return Files.isRegularFile(current) && Files.readString(current).startsWith("db-");
+        if (Files.isRegularFile(current)) {
+            return Files.readString(current).startsWith("db-");
+        }
+        return Files.isDirectory(directory)
+                && Files.isReadable(directory)
+                && Directories.list(directory).stream()
+                        .anyMatch(file ->
+                                String.valueOf(file.getFileName()).matches("db-[0-9]+") && Files.isRegularFile(file));
     }
 
     /** SQLite writes to a database that it opens after a crash, so it gets a copy. */

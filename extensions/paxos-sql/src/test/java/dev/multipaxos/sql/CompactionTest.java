@@ -312,7 +312,7 @@ class CompactionTest {
         member.update("INSERT INTO plain(rowid, v) VALUES(70, 'a'), (900, 'b')");
         deleteEverySecondRow();
         actions.put(COPIED, () -> {
-            try (Connection copy = Connections.loader(directory.resolve("db-2"))) {
+            try (Connection copy = Connections.loader(directory.resolve("db-2.tmp"))) {
                 Connections.run(copy, "UPDATE plain SET rowid = 1 WHERE rowid = 70");
             }
         });

@@ -8,6 +8,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.fixtures.Await;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.store.CrashPoints;
+import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -49,12 +50,14 @@ class DiskErrorsTest {
 
     /** Makes the WAL's name refer to a device that rejects fsync. Open connections keep the real file. */
     private static void breakSync(Path files) throws IOException {
+        Files.createDirectories(files.resolve("CURRENT.next/obstacle")); // The member cannot switch to new files.
         Files.createLink(files.resolve("real"), files.resolve("db-1-wal"));
         replaceLog(files, Files.createSymbolicLink(files.resolve("device"), Path.of("/dev/null")));
     }
 
     private static void repairSync(Path files) throws IOException {
         replaceLog(files, files.resolve("real"));
+        Directories.delete(files.resolve("CURRENT.next"));
     }
 
     private static void replaceLog(Path files, Path with) throws IOException {

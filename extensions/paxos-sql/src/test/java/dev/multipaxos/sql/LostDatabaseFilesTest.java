@@ -1,6 +1,7 @@
 package dev.multipaxos.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.fixtures.Cluster;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -99,11 +101,11 @@ class LostDatabaseFilesTest {
             Directories.delete(files());
             Files.createFile(files());
             member.machine().compact();
-            assertThat(member.machine().storeFullReason()).contains(files().toString(), "Do not stop");
+            assertThat(member.machine().checkStoreFiles()).contains(files().toString(), "Do not stop");
 
             Files.delete(files());
             member.machine().compact();
-            assertThat(member.machine().storeFullReason()).isEmpty();
+            assertThat(member.machine().checkStoreFiles()).isEmpty();
         }
         assertStored(files(), 1);
     }
@@ -121,6 +123,59 @@ class LostDatabaseFilesTest {
         }
         copyInto(copy);
         assertStored(copy, 2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "db-1", "db-7", "db-9"})
+    void a_start_opens_the_newest_database_whatever_the_pointer_names(String named) throws IOException {
+        Path away = directory.resolve("away");
+        try (LocalMember member = withOneRow()) {
+            member.migrate("2", "CREATE TABLE pragma_quick_check(id INTEGER PRIMARY KEY, v CHECK (v > 0))");
+            Files.move(files(), away);
+            member.machine().compact();
+            member.update("INSERT INTO t VALUES(2)");
+        }
+        for (String suffix : List.of("", "-wal")) {
+            Files.copy(away.resolve("db-1" + suffix), files().resolve("db-1" + suffix));
+            Files.copy(away.resolve("db-1" + suffix), files().resolve("db-7" + suffix));
+        }
+        Files.delete(files().resolve("CURRENT"));
+        if (!named.isEmpty()) {
+            Files.writeString(files().resolve("CURRENT"), named);
+        }
+
+        assertStored(files(), 2);
+        assertThat(files().toFile().list()).containsExactlyInAnyOrder("CURRENT", "db-2", "db-2-wal");
+    }
+
+    @Test
+    void a_start_removes_unfinished_files_and_keeps_an_unreadable_database() throws IOException {
+        withOneRow().close();
+        byte[] head = Arrays.copyOf(Files.readAllBytes(files().resolve("db-1")), 4096);
+        Path unreadable = Files.write(files().resolve("db-2"), head);
+        Path unfinished = Files.write(files().resolve("db-3.tmp"), head);
+        Path ofEarlierVersion = Files.createFile(files().resolve("db-4"));
+
+        assertStored(files(), 1);
+        assertThat(List.of(unreadable, unfinished, ofEarlierVersion))
+                .filteredOn(Files::exists)
+                .containsExactly(unreadable);
+    }
+
+    @Test
+    void an_earlier_copy_under_a_running_member_makes_nothing_durable_and_is_replaced() throws IOException {
+        Path copy = Files.createDirectory(directory.resolve("copy"));
+        try (LocalMember member = withOneRow()) {
+            copyInto(copy);
+            member.update("INSERT INTO t VALUES(2)");
+            Directories.delete(files());
+            Files.move(copy, files());
+
+            member.machine().checkpoint();
+            assertThat(member.machine().durableSlot()).isLessThan(log.size());
+            assertThatThrownBy(member::dump).hasMessageContaining("was deleted or replaced");
+        }
+        assertStored(files(), 2);
     }
 
     private void copyInto(Path copy) throws IOException {

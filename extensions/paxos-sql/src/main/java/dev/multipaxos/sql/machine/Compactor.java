@@ -33,7 +33,7 @@ import org.slf4j.Logger;
  * </ol>
  *
  * <p>Once an hour, it also deletes old receipts, which otherwise only a batch does. If a file of the database has been
- * deleted, the round writes a successor from the open connection instead.
+ * deleted or replaced, the round writes a successor from the open connection instead.
  *
  * <p>The apply thread runs the steps that change the open database, in {@link Pauses}. Only a failure to make the
  * switch durable stops the member.
@@ -63,7 +63,7 @@ final class Compactor implements AutoCloseable {
     private final Pauses pauses;
     private final Thread thread;
     private volatile @Nullable Rebuild rebuild;
-    private volatile String lostReason = "";
+    private volatile boolean hasLoggedLoss; // whether the last attempt to replace lost files has failed
     private volatile boolean hasNewBatches; // whether a batch was applied since the last round
 
     // This object's monitor guards the following fields.
@@ -156,7 +156,7 @@ final class Compactor implements AutoCloseable {
      * @param quiet whether writes have paused
      */
     synchronized void compact(boolean quiet) {
-        if (checkpoints.failure() == null && files.isLost(checkpoints.file())) {
+        if (checkpoints.failure() == null && files.isLost()) {
             try {
                 pauses.await(this::replaceLostFiles);
             } catch (SQLException | IOException | CancellationException e) {
@@ -164,7 +164,7 @@ final class Compactor implements AutoCloseable {
             }
             return;
         }
-        lostReason = "";
+        hasLoggedLoss = false;
         if (!store.isUpgraded() || checkpoints.failure() != null) {
             return;
         }
@@ -193,20 +193,15 @@ final class Compactor implements AutoCloseable {
         }
     }
 
-    /** {@return why deleted files could not be replaced; empty if none are missing} Any thread may call this. */
-    String lostReason() {
-        return lostReason;
-    }
-
     /**
-     * Copies the database to a successor if one of its files has been deleted. Only open connections can still read
+     * Copies the database to a successor if one of its files is lost. Only open connections can still read
      * it, so this runs on the apply thread, while no transaction is open.
      *
      * @return whether the files were replaced
      */
     boolean replaceLostFiles() {
         OpenDatabase old = store.database();
-        if (!files.isLost(old.file())) {
+        if (!files.isLost()) {
             return false;
         }
         Path next = null;
@@ -214,22 +209,26 @@ final class Compactor implements AutoCloseable {
             files.createDirectory();
             next = files.next();
             Snapshots.copy(old.statements()::connection, files, next);
-            remove(switchTo(next, () -> {}));
-            lostReason = "";
-            LOG.warn("files in {} were deleted, so the database was written again as {}", files.directory(), next);
+            remove(switchTo(next));
+            hasLoggedLoss = false;
+            LOG.warn(
+                    "files in {} were deleted or replaced, so the database was written again as {}",
+                    files.directory(),
+                    checkpoints.file());
             return true;
         } catch (SQLException | IOException e) {
-            if (next != null && checkpoints.failure() == null) {
+            if (next != null) {
                 files.discard(next);
             }
-            boolean isNew = lostReason.isEmpty();
-            lostReason = "files of the database in " + files.directory()
-                    + " were deleted, and cannot be written again: "
-                    + e + ". Check the disk's free space and permissions. Do not stop this member unless another one"
-                    + " has its files";
-            if (isNew) {
-                LOG.error("{}", lostReason);
+            if (!hasLoggedLoss) {
+                LOG.error(
+                        "files of the database in {} were deleted or replaced, and cannot be written again: {}. Check"
+                                + " the disk's free space and permissions. Do not stop this member unless another"
+                                + " one has its files",
+                        files.directory(),
+                        e.toString());
             }
+            hasLoggedLoss = true;
             return false;
         }
     }
@@ -304,14 +303,13 @@ final class Compactor implements AutoCloseable {
                 checkpoints.checkpoint(); // The switch waits for a running checkpoint, so the next one must be short.
                 started.catchUp();
                 crashPoints.reached("the copy has caught up");
-                old = pauses.await(
-                        () -> started.finish(store.database()) ? switchTo(started.target(), started::keep) : null);
+                old = pauses.await(() -> started.finish(store.database()) ? switchTo(started.target()) : null);
             }
             policy.rebuilt(usage, copyBytes, startNanos, System.nanoTime());
             LOG.info(
                     "rebuilt {} as {} in {} ms: {} bytes became {}",
                     of,
-                    started.target().getFileName(),
+                    checkpoints.file().getFileName(),
                     (System.nanoTime() - startNanos) / 1_000_000,
                     usage.bytes(),
                     copyBytes);
@@ -327,21 +325,24 @@ final class Compactor implements AutoCloseable {
         }
     }
 
-    /**
-     * Makes a finished successor the database, on the apply thread, and returns the previous database.
-     *
-     * @param keep runs when the successor must no longer be deleted
-     */
-    private OpenDatabase switchTo(Path next, Runnable keep) throws SQLException, IOException {
-        files.prepare(next);
-        OpenDatabase successor = OpenDatabase.open(next, crashPoints);
+    /** Makes a complete successor the database, on the apply thread, and returns the previous database. */
+    private OpenDatabase switchTo(Path complete) throws SQLException, IOException {
+        Path next = files.finish(complete);
+        OpenDatabase successor;
+        try {
+            files.prepare(next);
+            successor = OpenDatabase.open(next, crashPoints);
+        } catch (SQLException | IOException | RuntimeException e) {
+            files.discard(next);
+            throw e;
+        }
         OpenDatabase old = store.database();
-        keep.run();
         try {
             files.commit();
             rebuild = null;
             checkpoints.become(next);
             store.switchTo(successor);
+            files.opened(next);
         } catch (IOException | RuntimeException | Error e) {
             // The next start may open the successor, so a slot that is stored in the old file would be lost.
             checkpoints.fail(e.toString(), e);

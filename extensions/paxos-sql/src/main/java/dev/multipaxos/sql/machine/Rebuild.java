@@ -48,7 +48,6 @@ final class Rebuild implements AutoCloseable {
     private volatile boolean outdated;
     private volatile @Nullable Exception unrecorded; // why a batch is missing from the backlog
     private long syncedNanos = System.nanoTime();
-    private boolean kept;
 
     /**
      * Begins an attempt, on the apply thread. Every batch that is not committed yet must be passed to {@link #record}.
@@ -199,20 +198,13 @@ final class Rebuild implements AutoCloseable {
         return true;
     }
 
-    /** Keeps the successor when this attempt is closed. */
-    void keep() {
-        kept = true;
-    }
-
     @Override
     public void close() throws IOException {
         try {
             backlog.close();
         } finally {
             files.discard(backlogFile);
-            if (!kept) {
-                files.discard(target);
-            }
+            files.discard(target); // A successor that has become the database has another name.
         }
     }
 }

@@ -119,8 +119,9 @@ final class SlotStore implements Compactor.Store, AutoCloseable {
         } catch (SQLException e) {
             throw new IOException(file + " cannot be used: " + Connections.message(e) + ". " + files.advice(e), e);
         }
-        readers = new Readers(file);
-        checkpoints = new Checkpoints(file, slot, checkpointNanos, readers, listener, crashPoints);
+        files.opened(file);
+        readers = new Readers(file, files::isDetached);
+        checkpoints = new Checkpoints(file, slot, checkpointNanos, readers, files::isLost, listener, crashPoints);
         secureDelete = new SecureDelete(files::spareBytes);
         compactor = new Compactor(this, files, checkpoints, checkpointNanos, listener::logIsLong, crashPoints);
     }
@@ -155,8 +156,9 @@ final class SlotStore implements Compactor.Store, AutoCloseable {
             files.discard(file);
             throw e;
         }
-        files.become(file);
-        return file;
+        Path finished = files.finish(file);
+        files.become(finished);
+        return finished;
     }
 
     @Override
@@ -490,6 +492,7 @@ final class SlotStore implements Compactor.Store, AutoCloseable {
             OpenDatabase old = database;
             database = OpenDatabase.open(file, crashPoints);
             readers.become(file);
+            files.opened(file);
             old.close();
         } catch (SQLException e) {
             throw new IOException(file + " cannot be opened: " + Connections.message(e), e);
@@ -523,6 +526,7 @@ final class SlotStore implements Compactor.Store, AutoCloseable {
         }
         localReads.endBypass();
         checkpoints.close();
+        files.closing();
         readers.close();
         if (checkpoints.failure() == null) {
             database.close();

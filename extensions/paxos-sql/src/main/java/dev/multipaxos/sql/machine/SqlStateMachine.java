@@ -128,9 +128,12 @@ public final class SqlStateMachine
     }
 
     @Override
-    public String storeFullReason() {
-        SlotStore open = store;
-        return open == null ? "" : open.compactor().lostReason();
+    public String checkStoreFiles() {
+        if (!files.isLost()) {
+            return "";
+        }
+        return "files of the database in " + files.directory() + " were deleted or replaced. Do not stop this member"
+                + " until it has written them again. If that fails, its log gives the reason";
     }
 
     @Override

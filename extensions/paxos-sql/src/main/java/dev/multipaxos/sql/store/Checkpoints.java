@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -66,6 +67,7 @@ public final class Checkpoints {
     private final long intervalNanos;
     private final CrashPoints crashPoints;
     private final Readers readers;
+    private final BooleanSupplier isLost; // whether the path no longer leads to the open files
     private final Listener listener;
     private final Thread thread = new Thread(this::run, "paxos-sql-checkpoint");
     private final AtomicReference<@Nullable IOException> failure = new AtomicReference<>();
@@ -88,11 +90,18 @@ public final class Checkpoints {
     private int deferrals; // owned by the apply thread
 
     public Checkpoints(
-            Path file, long slot, long intervalNanos, Readers readers, Listener listener, CrashPoints crashPoints) {
+            Path file,
+            long slot,
+            long intervalNanos,
+            Readers readers,
+            BooleanSupplier isLost,
+            Listener listener,
+            CrashPoints crashPoints) {
         this.intervalNanos = intervalNanos;
         this.file = file;
         this.committed = slot;
         this.readers = readers;
+        this.isLost = isLost;
         this.listener = listener;
         this.crashPoints = crashPoints;
         thread.setDaemon(true);
@@ -212,8 +221,11 @@ public final class Checkpoints {
             if (hasCommitted) {
                 WalFile.sync(file);
                 crashPoints.reached("the log is forced");
-                durable = slot;
             }
+            if (isLost.getAsBoolean()) {
+                return; // Only the open files have the slots, until the compactor has written them again.
+            }
+            durable = slot;
             try (Connection connection = Connections.writer(file)) {
                 long backlog = backlog(connection);
                 long left = pagesLeft(connection, "PASSIVE");

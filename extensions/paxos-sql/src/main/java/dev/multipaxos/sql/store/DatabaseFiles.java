@@ -8,6 +8,7 @@ import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
 import java.io.SyncFailedException;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -15,17 +16,24 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Stream;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
  * Tracks which file in a directory is the database. Another member's snapshot, or a rebuilt database, is a file with a
  * new name, and the small file {@code CURRENT} names the active one. Names are not reused, because SQLite would apply
- * an old file's leftover write-ahead log to a new file of the same name.
+ * an old file's leftover write-ahead log to a new file of the same name. A file gets its name {@code db-N} only when
+ * it is complete and synced.
  */
 public final class DatabaseFiles {
     private static final Logger LOG = OneLineLog.of(DatabaseFiles.class);
@@ -33,13 +41,20 @@ public final class DatabaseFiles {
     private static final String NEXT = CURRENT + ".next";
     private static final String PREFIX = "db-";
     private static final String COPY_PREFIX = "copy-";
+    private static final String UNFINISHED = ".tmp";
+    private static final Pattern NUMBERED = Pattern.compile(PREFIX + "([0-9]{1,9})(-wal|-shm|-journal)?");
     // Optional work leaves this much free, or a quarter of a small volume. By default, a node stops with less.
     private static final long RESERVED_BYTES = 512 << 20;
+
+    /** The open database, and the identities of its file and its write-ahead log. */
+    private record InUse(Path file, List<Object> keys) {}
 
     private final AtomicLong copies = new AtomicLong();
     private final Path directory;
     private final CrashPoints crashPoints;
-    private int number; // the number of the newest file
+    private int number; // the highest number so far
+    private volatile @Nullable InUse inUse; // null while the database is closed
+    private volatile boolean isSwitching; // whether CURRENT may already name the next database
 
     public DatabaseFiles(Path directory, CrashPoints crashPoints) {
         this.directory = directory;
@@ -81,21 +96,49 @@ public final class DatabaseFiles {
     }
 
     /**
-     * Finds the database, and removes other database files. Such files are left over after a crash, or if a reader
-     * still had them open.
+     * Finds the database with the highest slot, and removes the obsolete files. Such files are left over after a crash,
+     * or if a reader still had them open.
      * @return the file; null if there is none
      */
     @Nullable
     public Path open() throws IOException {
         createDirectory();
-        try (DirectoryStream<Path> leftOver = Files.newDirectoryStream(directory, "{" + COPY_PREFIX + "*,*.tmp}")) {
+        try (DirectoryStream<Path> leftOver =
+                Files.newDirectoryStream(directory, "{" + COPY_PREFIX + "*,*.tmp,*.tmp-*}")) {
             leftOver.forEach(this::discard);
         }
+        Path named = named();
+        List<Path> others = numbers()
+                .mapToObj(other -> directory.resolve(PREFIX + other))
+                .collect(Collectors.toCollection(ArrayList::new));
+        others.remove(named);
+        if (named != null && !Files.exists(named)) {
+            LOG.warn("{} is missing, although {} names it", named, CURRENT);
+            named = null;
+        }
+        FoundDatabases found = FoundDatabases.compare(named, others);
+        Path file = found.newest();
+        if (file != null && !file.equals(named)) {
+            LOG.warn("{} was missing or outdated, and now names {}, which has the newest data", CURRENT, file);
+            sync(file);
+            if (Files.exists(WalFile.of(file))) {
+                WalFile.sync(file);
+            }
+            become(file);
+        }
+        found.obsolete().forEach(this::discard);
+        if (file != null) {
+            restrictAccess();
+        }
+        return file;
+    }
+
+    /** {@return the file that {@code CURRENT} names; null if there is no {@code CURRENT}} Reserves its number. */
+    private @Nullable Path named() throws IOException {
         String current;
         try {
             current = Files.readString(directory.resolve(CURRENT)).strip();
         } catch (NoSuchFileException e) {
-            removeAllBut("");
             return null;
         }
         if (!current.matches(PREFIX + "[0-9]{1,9}")) {
@@ -103,19 +146,67 @@ public final class DatabaseFiles {
                     + "1, but contains '" + SqlText.shown(current) + "'. " + remedy());
         }
         number = Integer.parseInt(current.substring(PREFIX.length()));
-        removeAllBut(current);
-        Path file = directory.resolve(current);
-        if (!Files.exists(file)) {
-            LOG.warn("{} is missing, although {} names it", file, CURRENT);
-            return null;
-        }
-        restrictAccess();
-        return file;
+        return directory.resolve(current);
     }
 
-    /** {@return whether a file of the open database has been deleted} Any thread may call this. */
-    public boolean isLost(Path file) {
-        return !Stream.of(directory.resolve(CURRENT), file, WalFile.of(file)).allMatch(Files::exists);
+    /** {@return the numbers of the databases of which any file exists} */
+    private IntStream numbers() throws IOException {
+        return Directories.list(directory).stream()
+                .map(file -> NUMBERED.matcher(String.valueOf(file.getFileName())))
+                .filter(Matcher::matches)
+                .mapToInt(name -> Integer.parseInt(name.group(1)))
+                .distinct();
+    }
+
+    /** Notes the current database, after it was opened. */
+    public void opened(Path file) {
+        inUse = new InUse(file, keys(file));
+        isSwitching = false;
+    }
+
+    /** Notes that the database is about to be closed. */
+    public void closing() {
+        inUse = null;
+    }
+
+    /** {@return whether a file of the open database was deleted, moved or replaced} Any thread may call this. */
+    public boolean isLost() {
+        InUse open = inUse;
+        return open != null && (isDetached(open.file()) || !isNamed(open.file())) && !isSwitching && open.equals(inUse);
+    }
+
+    /** {@return whether a file is the open database, but a new connection would not reach it} Any thread. */
+    public boolean isDetached(Path file) {
+        InUse open = inUse;
+        return open != null
+                && open.file().equals(file)
+                && (open.keys().isEmpty() || !open.keys().equals(keys(file)));
+    }
+
+    private boolean isNamed(Path file) {
+        Path current = directory.resolve(CURRENT);
+        try {
+            return new String(Files.readAllBytes(current), StandardCharsets.UTF_8)
+                    .strip()
+                    .equals(String.valueOf(file.getFileName()));
+        } catch (IOException e) {
+            return Files.exists(current); // A lack of file descriptors is no loss.
+        }
+    }
+
+    /** {@return the identities of a database's file and write-ahead log; empty if one of them is missing} */
+    private static List<Object> keys(Path database) {
+        try {
+            return List.of(key(database), key(WalFile.of(database)));
+        } catch (IOException e) {
+            return List.of();
+        }
+    }
+
+    /** Windows has no file keys, and does not let an open file be replaced. */
+    private static Object key(Path file) throws IOException {
+        return Objects.requireNonNullElse(
+                Files.readAttributes(file, BasicFileAttributes.class).fileKey(), file);
     }
 
     /**
@@ -161,14 +252,22 @@ public final class DatabaseFiles {
     /** {@return the advice for an unusable database} */
     public String remedy() {
         return "Move the directory " + directory
-                + " away and restart: the database is rebuilt from the log and the other members. If this is the only"
-                + " member, restore a backup";
+                + " away and restart: the database is rebuilt from the log and the other members. Keep those running,"
+                + " and delete nothing until this member is ready. If this is the only member, restore a backup";
     }
 
-    /** {@return a new, empty database file} */
+    /** {@return an empty file for the next database} The next start removes it, unless {@link #finish} follows. */
     public Path next() throws IOException {
-        number++;
-        return create(directory.resolve(PREFIX + number));
+        number = numbers().reduce(number, Math::max) + 1;
+        return create(directory.resolve(PREFIX + number + UNFINISHED));
+    }
+
+    /** Syncs a file from {@link #next}, which must be complete and closed, and returns its final name. */
+    public Path finish(Path unfinished) throws IOException {
+        sync(unfinished);
+        return Files.move(
+                unfinished,
+                directory.resolve(String.valueOf(unfinished.getFileName()).replace(UNFINISHED, "")));
     }
 
     /** {@return an empty file for a copy of the database} The next start removes it. Any thread may call this. */
@@ -199,7 +298,7 @@ public final class DatabaseFiles {
         }
     }
 
-    /** Durably makes a file the current database. The file must be complete and have no writer. */
+    /** Durably makes a {@linkplain #finish finished} file the current database. */
     public void become(Path file) throws IOException {
         prepare(file);
         commit();
@@ -207,7 +306,6 @@ public final class DatabaseFiles {
 
     /** Does the part of {@link #become} whose failure leaves the current database in place. */
     public void prepare(Path file) throws IOException {
-        sync(file);
         syncDirectory(directory);
         crashPoints.reached("the new file is forced");
         Path next = directory.resolve(NEXT);
@@ -219,6 +317,7 @@ public final class DatabaseFiles {
 
     /** Makes the prepared file the current database. After a failure, either file may be current at the next start. */
     public void commit() throws IOException {
+        isSwitching = true;
         Files.move(directory.resolve(NEXT), directory.resolve(CURRENT), StandardCopyOption.ATOMIC_MOVE);
         crashPoints.reached("the new file counts");
         syncDirectory(directory);
@@ -264,7 +363,7 @@ public final class DatabaseFiles {
         try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, PREFIX + "*")) {
             for (Path file : files) {
                 String other = String.valueOf(file.getFileName());
-                if (name.isEmpty() || !(other.equals(name) || other.startsWith(name + "-"))) {
+                if (!(other.equals(name) || other.startsWith(name + "-"))) {
                     try {
                         Files.deleteIfExists(file);
                     } catch (IOException e) {

@@ -18,8 +18,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
+import org.sqlite.SQLiteErrorCode;
+import org.sqlite.SQLiteException;
 
 /**
  * A pool of read-only connections that run concurrently with the writer. Each reader sees the database as it was when
@@ -113,6 +116,7 @@ public final class Readers {
 
     private final Set<Reader> open = new HashSet<>();
     private final Deque<Reader> idle = new ArrayDeque<>();
+    private final Predicate<Path> isDetached; // whether a new connection might read an earlier copy of the file
     private final ReadMemory memory = new ReadMemory();
     private Path file;
     private SchemaCache schemas = new SchemaCache(); // of the file
@@ -120,7 +124,8 @@ public final class Readers {
     private volatile CompletableFuture<Boolean> admission = CompletableFuture.completedFuture(true);
     private volatile Runnable onDrained = () -> {};
 
-    public Readers(Path file) {
+    public Readers(Path file, Predicate<Path> isDetached) {
+        this.isDetached = isDetached;
         this.file = file;
     }
 
@@ -187,6 +192,9 @@ public final class Readers {
             throw new SQLException("the database is closed");
         } else if (!idle.isEmpty()) {
             return new Reader(file, idle.pop().connection);
+        } else if (isDetached.test(file)) {
+            throw new SQLiteException(
+                    file + " was deleted or replaced, and is not written again yet", SQLiteErrorCode.SQLITE_CANTOPEN);
         }
         ReadMemory.Account account = memory.open(mayRefuse);
         try {

@@ -20,8 +20,9 @@ class WrittenPagesTest implements Checkpoints.Listener {
     @Test
     void pages_that_a_reader_holds_back_are_counted_once(@TempDir Path directory) throws Exception {
         Path file = directory.resolve("db");
-        Readers readers = new Readers(file);
-        Checkpoints checkpoints = new Checkpoints(file, 0, Long.MAX_VALUE, readers, this, CrashPoints.NONE);
+        Readers readers = new Readers(file, any -> false);
+        Checkpoints checkpoints =
+                new Checkpoints(file, 0, Long.MAX_VALUE, readers, () -> false, this, CrashPoints.NONE);
         try (Connection writer = Connections.writer(Files.createFile(file))) {
             LibraryTables.create(writer);
             Connections.run(writer, "CREATE TABLE t(v)");
