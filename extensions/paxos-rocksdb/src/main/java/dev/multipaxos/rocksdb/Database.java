@@ -26,6 +26,7 @@ import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
+import org.rocksdb.Status;
 import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
 
@@ -54,6 +55,8 @@ final class Database implements AutoCloseable {
     private final boolean isReadOnly;
     private final boolean needsFinalFlush;
     private final SpaceReclaimer reclaimer;
+    private final TableRepair repair;
+    private final LiveFiles files;
     private volatile @Nullable StoreFailedException failure;
 
     private Database(
@@ -73,11 +76,9 @@ final class Database implements AutoCloseable {
             settings.put(name.toUtf8(), family);
             descriptors.add(new ColumnFamilyDescriptor(name.toArray(), family.options()));
         }
-        // RocksDB's own flush at shutdown would also run after a comparator has failed.
-        this.needsFinalFlush = guard().isActive() && mode != Mode.READ_ONLY && !general.avoidFlushDuringShutdown();
-        if (guard().isActive()) {
-            general.setAvoidFlushDuringShutdown(true);
-        }
+        // RocksDB's own flush at shutdown would also run after a comparator has failed, or the manifest was moved.
+        this.needsFinalFlush = mode != Mode.READ_ONLY && !general.avoidFlushDuringShutdown();
+        general.setAvoidFlushDuringShutdown(true);
         if (mode == Mode.READ_ONLY) {
             // This mode is used to verify a checkpoint, which has as many files as the live database. Without a limit,
             // the verification would double the number of files that the process has open.
@@ -96,6 +97,8 @@ final class Database implements AutoCloseable {
                         && !Objects.requireNonNull(settings.get(name)).options().disableAutoCompactions())
                 .toList();
         this.reclaimer = new SpaceReclaimer(this, compacted);
+        this.repair = new TableRepair(this, handles, general.maxOpenFiles() == -1);
+        this.files = new LiveFiles(this, repair);
     }
 
     static Database open(RocksStore store, Path path, Mode mode) throws IOException {
@@ -104,6 +107,7 @@ final class Database implements AutoCloseable {
             return open(store, path, mode, null);
         }
         StorePermissions.restrictDirectory(path);
+        CurrentFile.pointAtNewest(store, path);
         // Within a process, RocksDB's lock excludes only the same spelling of the path in the same native library.
         DirectoryLock reservation = DirectoryLock.reserve(path);
         if (reservation == null) {
@@ -134,6 +138,9 @@ final class Database implements AutoCloseable {
         try {
             database.checkHealthy();
             database.restrictFiles();
+            if (mode != Mode.READ_ONLY) {
+                database.files.noteManifest();
+            }
             return database;
         } catch (StoreFailedException e) {
             database.close();
@@ -175,6 +182,10 @@ final class Database implements AutoCloseable {
 
     SpaceReclaimer reclaimer() {
         return reclaimer;
+    }
+
+    LiveFiles files() {
+        return files;
     }
 
     ColumnFamilyHandle libraryFamily() {
@@ -228,6 +239,16 @@ final class Database implements AutoCloseable {
         restrictFiles();
     }
 
+    /** Flushes unless the manifest is lost, and returns whether a restart would find the writes. */
+    boolean tryFlush() {
+        checkHealthy();
+        if (!files.hasManifest()) {
+            return false;
+        }
+        flush();
+        return files.hasManifest();
+    }
+
     private void restrictFiles() {
         if (!isReadOnly) {
             StorePermissions.restrictFiles(path);
@@ -241,7 +262,8 @@ final class Database implements AutoCloseable {
             StorePermissions.restrictFiles(target);
         } catch (RocksDBException e) {
             guard().checkHealthy();
-            if (StoreErrors.isCorruption(e)) {
+            // A checkpoint finds files by name, so it can fail while the open database still has all data.
+            if (StoreErrors.code(e) == Status.Code.Corruption && files.check().isEmpty()) {
                 throw failed(e);
             }
             throw new IOException("RocksDB reports: " + e.getMessage(), e);
@@ -250,6 +272,27 @@ final class Database implements AutoCloseable {
 
     /** Reads all data and checks its checksums. */
     void verify() throws IOException {
+        try {
+            readAll();
+        } catch (RocksDBException e) {
+            throw failed(e);
+        }
+    }
+
+    /** {@return whether the files are all there, and yet fail a verification} */
+    boolean isCorrupt() throws IOException {
+        if (!files.check().isEmpty()) {
+            return false;
+        }
+        try {
+            readAll();
+            return false;
+        } catch (RocksDBException e) {
+            return StoreErrors.isCorruption(e) && files.check().isEmpty();
+        }
+    }
+
+    private void readAll() throws IOException, RocksDBException {
         try (ReadOptions read = new ReadOptions().setFillCache(false).setTotalOrderSeek(true)) {
             db.verifyChecksum();
             if (Directories.list(path).stream().noneMatch(StoreDirectory::isBlob)) {
@@ -269,8 +312,6 @@ final class Database implements AutoCloseable {
                 }
             }
             checkHealthy();
-        } catch (RocksDBException e) {
-            throw failed(e);
         }
     }
 
@@ -296,9 +337,12 @@ final class Database implements AutoCloseable {
     @Override
     public void close() {
         reclaimer.close();
+        repair.close();
         if (needsFinalFlush) {
             try {
-                flush();
+                if (files.hasManifest()) {
+                    flush();
+                }
             } catch (StoreFailedException e) {
                 LOG.warn("{} is closed without a flush: {}", path, e.getMessage());
             }
@@ -306,6 +350,7 @@ final class Database implements AutoCloseable {
         guard().stopBackgroundWork();
         handles.forEach(ColumnFamilyHandle::close);
         db.close();
+        files.close();
         if (reservation != null) {
             reservation.release();
         }

@@ -63,7 +63,7 @@ final class DatabaseImport {
             new DatabaseImport(store, locate(source), staged).stage();
             Directories.sync(Files.writeString(marker, source.normalize().toString()));
             Directories.sync(directory.root());
-            directory.promote(staged);
+            directory.promote(staged, null);
         } finally {
             Directories.delete(staged);
         }

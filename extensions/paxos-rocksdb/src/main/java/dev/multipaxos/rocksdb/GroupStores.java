@@ -9,9 +9,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
 
-/** The stores of a host's groups, each in a subdirectory {@code store-N}. */
-record GroupStores<S>(Path root, BiFunction<String, Path, S> machine) implements StoreFactory<S> {
+/** The stores of a host's groups, each in a subdirectory {@code store-N}. Thread-safe. */
+final class GroupStores<S> implements StoreFactory<S> {
     private static final String STORE = "store-";
 
     /**
@@ -19,6 +20,15 @@ record GroupStores<S>(Path root, BiFunction<String, Path, S> machine) implements
      * storage id of the host's data directory.
      */
     private static final String OWNER = "owner-";
+
+    private final Path root;
+    private final BiFunction<String, Path, S> machine;
+    private volatile @Nullable Path ownerFile; // null until a host has attached the stores
+
+    GroupStores(Path root, BiFunction<String, Path, S> machine) {
+        this.root = root;
+        this.machine = machine;
+    }
 
     @Override
     public S make(String group, int store) {
@@ -32,6 +42,15 @@ record GroupStores<S>(Path root, BiFunction<String, Path, S> machine) implements
     @Override
     public Path storeDirectory() {
         return root;
+    }
+
+    @Override
+    public String checkStoreFiles() {
+        Path owner = ownerFile;
+        return owner == null || Files.exists(owner)
+                ? ""
+                : owner + " is missing, and the host needs it to start. Keep the host running. If files were moved,"
+                        + " move them back. If only this one was deleted, create it again as an empty file";
     }
 
     @Override
@@ -52,11 +71,16 @@ record GroupStores<S>(Path root, BiFunction<String, Path, S> machine) implements
             if (hasOwner || !stores.isEmpty()) {
                 throw new IOException(root + " belongs to another data directory: it has no file " + owner.getFileName()
                         + ". Nothing was changed. Check both paths, and give each host its own. If the data directory was wiped or restored from a backup, move "
-                        + root + " away");
+                        + root + " away"
+                        + (hasOwner
+                                ? ""
+                                : ". If these are this host's stores, put the lost files back; that file is empty."
+                                        + " If they are gone, move the stores away, and keep the other hosts running"));
             }
             Files.createFile(owner);
             Directories.sync(root);
         }
+        ownerFile = owner;
         return stores;
     }
 

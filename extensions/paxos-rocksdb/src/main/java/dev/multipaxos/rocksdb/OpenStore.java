@@ -118,32 +118,62 @@ final class OpenStore {
     }
 
     CompletableFuture<?> flushLater() {
-        return CompletableFuture.runAsync(
-                () -> {
-                    // A store that has been closed or replaced needs no flush.
-                    if (acquire()) {
-                        try {
-                            flush();
-                        } finally {
-                            release();
-                        }
-                    }
-                },
-                FLUSHES);
+        return database.files().untilDurable(() -> CompletableFuture.supplyAsync(this::flushIfOpen, FLUSHES));
     }
 
-    private void flush() {
-        memory.flushing(this);
-        long written = slot; // Read before the flush, which may or may not include later slots.
-        if (written > durableSlot.get()) {
-            database.flush();
-            durableSlot.accumulateAndGet(written, Math::max);
+    private boolean flushIfOpen() {
+        if (!acquire()) {
+            return true; // A store that has been closed or replaced needs no flush.
+        }
+        try {
+            return flush();
+        } finally {
+            release();
         }
     }
 
+    private boolean flush() {
+        memory.flushing(this);
+        long written = slot; // Read before the flush, which may or may not include later slots.
+        if (written > durableSlot.get() && database.tryFlush()) {
+            durableSlot.accumulateAndGet(written, Math::max);
+        }
+        return written <= durableSlot.get();
+    }
+
     void checkpoint(Path target) throws IOException {
-        flush();
+        if (!flush() || !database.files().hasManifest()) {
+            throw new IOException(database.path() + " has lost its manifest");
+        }
         database.checkpoint(target);
+    }
+
+    Path path() {
+        return database.path();
+    }
+
+    /** {@return the result of {@link LiveFiles#check}; empty if the database is closed} */
+    String checkFiles() {
+        if (!acquire()) {
+            return "";
+        }
+        try {
+            return database.files().check();
+        } finally {
+            release();
+        }
+    }
+
+    /** {@return the result of {@link Database#isCorrupt}; false if the database is closed} */
+    boolean isCorrupt() throws IOException {
+        if (!acquire()) {
+            return false;
+        }
+        try {
+            return database.isCorrupt();
+        } finally {
+            release();
+        }
     }
 
     RocksView view() {

@@ -1,6 +1,7 @@
 package dev.multipaxos.rocksdb;
 
 import dev.multipaxos.StoreFailedException;
+import dev.multipaxos.StoreReporter;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.ranges.RangeStore;
 import dev.multipaxos.util.Delays;
@@ -26,7 +27,7 @@ import org.rocksdb.WriteBatch;
  * order, so a crash loses only the latest writes. Thread-safe: a call after {@link #close} fails without touching
  * native memory.
  */
-final class RangeDatabase implements RangeStore.Open {
+final class RangeDatabase implements RangeStore.Open, StoreReporter {
 
     private static final int PAGE_BYTES = 128 << 10;
 
@@ -48,7 +49,7 @@ final class RangeDatabase implements RangeStore.Open {
     private boolean isClosed; // guarded by closeLock
 
     // These fields are guarded by this object's lock.
-    private CompletableFuture<?> lastFlush = CompletableFuture.completedFuture(true);
+    private CompletableFuture<Boolean> lastFlush = CompletableFuture.completedFuture(true);
     private boolean hasLastFlushStarted = true;
 
     RangeDatabase(RocksStore store, Database database) {
@@ -174,7 +175,21 @@ final class RangeDatabase implements RangeStore.Open {
     }
 
     @Override
-    public synchronized CompletableFuture<?> flush() {
+    public String checkStoreFiles() {
+        closeLock.readLock().lock();
+        try {
+            return isClosed ? "" : database.files().check();
+        } finally {
+            closeLock.readLock().unlock();
+        }
+    }
+
+    @Override
+    public CompletableFuture<?> flush() {
+        return database.files().untilDurable(this::nextFlush);
+    }
+
+    private synchronized CompletableFuture<Boolean> nextFlush() {
         if (hasLastFlushStarted) {
             hasLastFlushStarted = false;
             lastFlush = lastFlush.handleAsync(
@@ -188,10 +203,7 @@ final class RangeDatabase implements RangeStore.Open {
         synchronized (this) {
             hasLastFlushStarted = true;
         }
-        return call(db -> {
-            database.flush();
-            return true;
-        });
+        return call(db -> database.tryFlush());
     }
 
     @Override

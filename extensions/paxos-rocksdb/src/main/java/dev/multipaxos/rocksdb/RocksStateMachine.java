@@ -34,6 +34,7 @@ public abstract class RocksStateMachine<C, R>
     private final StoreDirectory directory;
     private final List<OpenStore> replaced = new ArrayList<>(); // databases that older views may still be reading
     private volatile @Nullable OpenStore current; // null while the store is closed
+    private volatile boolean isSwitching; // whether a later database than the open one is expected
 
     /**
      * Creates a state machine without touching the disk.
@@ -137,6 +138,7 @@ public abstract class RocksStateMachine<C, R>
         current = opened;
         // Delete the databases that snapshots have replaced, but only after opening the current one. Opening it takes
         // RocksDB's lock, which proves that no other process uses the store.
+        directory.checkNewest(store, path, opened.slot());
         directory.deleteAllBut(path);
         opened.entries().forEach(entries);
         loaded(opened.state());
@@ -163,6 +165,18 @@ public abstract class RocksStateMachine<C, R>
         return store.directory();
     }
 
+    /** Also starts to write lost table files again. A subclass that overrides this method must call it. */
+    @Override
+    public String checkStoreFiles() {
+        OpenStore open = current;
+        if (open == null) {
+            return "";
+        }
+        String lost = open.checkFiles();
+        String problem = lost.isEmpty() ? directory.checkCurrent(open.path()) : lost;
+        return !isSwitching && open.equals(current) ? problem : "";
+    }
+
     @Override
     public final Path checkpointDirectory() {
         return directory.checkpoints();
@@ -180,8 +194,10 @@ public abstract class RocksStateMachine<C, R>
         } catch (StoreFailedException e) {
             // Stop this member only for corruption, and report other failures as an IOException. A lagging member can
             // make all other members take and verify a checkpoint. If a lack of resources during the verification were
-            // fatal, all of those members could stop.
-            if (e.getCause() instanceof RocksDBException cause && !StoreErrors.isCorruption(cause)) {
+            // fatal, all of those members could stop. The same holds for lost files, so the store must confirm it.
+            OpenStore open = current;
+            if (e.getCause() instanceof RocksDBException cause
+                    && (!StoreErrors.isCorruption(cause) || (open != null && !open.isCorrupt()))) {
                 throw new IOException(checkpoint + " cannot be verified: " + cause.getMessage(), cause);
             }
             throw e;
@@ -190,9 +206,12 @@ public abstract class RocksStateMachine<C, R>
 
     @Override
     public final List<Path> immutableFiles() throws IOException {
-        return Directories.list(directory.current()).stream()
-                .filter(StoreDirectory::isImmutable)
-                .toList();
+        Path database = directory.existing();
+        return database == null
+                ? List.of()
+                : Directories.list(database).stream()
+                        .filter(StoreDirectory::isImmutable)
+                        .toList();
     }
 
     @Override
@@ -201,7 +220,12 @@ public abstract class RocksStateMachine<C, R>
         try (Database staged = Database.open(store, checkpoint, Database.Mode.EXISTING)) {
             EntryLog.replace(staged, slot, entries);
         }
-        current = OpenStore.open(store, directory.promote(checkpoint), false);
+        isSwitching = true;
+        try {
+            current = OpenStore.open(store, directory.promote(checkpoint, old.path()), false);
+        } finally {
+            isSwitching = false;
+        }
         replaced.add(old);
         old.retire();
         replaced.removeIf(OpenStore::isClosed);

@@ -27,8 +27,9 @@ final class SpaceReclaimer implements AutoCloseable {
     /** A scan is slow if it has to skip more than this many tombstones and deleted rows to find one row. */
     static final long SKIPS_MAX = 20_000;
 
+    static final Executor COMPACTIONS = OpenStore.threads("paxos-rocksdb-compaction");
+
     private static final Logger LOG = OneLineLog.of(SpaceReclaimer.class);
-    private static final Executor COMPACTIONS = OpenStore.threads("paxos-rocksdb-compaction");
 
     /** The delay lets one compaction serve a burst of deletions. */
     private static final long DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -115,6 +116,10 @@ final class SpaceReclaimer implements AutoCloseable {
         isScheduled.set(false);
         try {
             database.checkHealthy();
+            if (!database.files().hasManifest()) {
+                schedule();
+                return false;
+            }
             long bytes = tableBytes();
             compactRequested();
             if (requests.isEmpty() && !isClosed) {

@@ -1,5 +1,6 @@
 package dev.multipaxos.rocksdb;
 
+import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -7,6 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,6 +75,19 @@ record StoreDirectory(Path root) {
         return all.isEmpty() || !Files.isDirectory(all.get(all.size() - 1)) ? null : all.get(all.size() - 1);
     }
 
+    /** {@return why a restart would not choose the open database, with the remedy; empty if it would} */
+    String checkCurrent(Path open) {
+        try {
+            Path next = existing();
+            return next != null && Files.isSameFile(next, open)
+                    ? ""
+                    : "a restart would not open " + open + ". Make " + root
+                            + " lead to it again, and move any database with a higher number out of that directory";
+        } catch (IOException e) {
+            return root + " cannot be listed: " + e;
+        }
+    }
+
     boolean isInitial(Path database) {
         return number(database) == 0;
     }
@@ -85,12 +100,37 @@ record StoreDirectory(Path root) {
         return isInitial(database) && Directories.list(database).stream().noneMatch(StoreDirectory::isImmutable);
     }
 
-    /** Makes a closed and durable database the current one, and returns its new path. */
-    Path promote(Path staged) throws IOException {
-        long last = databases().stream().mapToLong(StoreDirectory::number).max().orElse(0);
+    /**
+     * Makes a closed and durable database the current one, and returns its new path.
+     *
+     * @param replaced the open database, if any. Its path is deleted later, so it is not reused even if it has vanished
+     */
+    Path promote(Path staged, @Nullable Path replaced) throws IOException {
+        long last = Stream.concat(databases().stream(), Stream.ofNullable(replaced))
+                .mapToLong(StoreDirectory::number)
+                .reduce(0, Math::max);
         Path target = Files.move(staged, root.resolve(PREFIX + (last + 1)), StandardCopyOption.ATOMIC_MOVE);
         Directories.sync(root);
         return target.toRealPath();
+    }
+
+    /**
+     * Refuses a store in which another database has a later slot than the current one. The numbers begin again in an
+     * empty directory, so an old database that is put back can have the highest one.
+     */
+    void checkNewest(RocksStore store, Path current, long currentSlot) throws IOException {
+        for (Path other : databases()) {
+            if (number(other) < number(current) && isDatabase(other)) {
+                long slot = ReadOnlyDatabase.measure(store, other, database -> new EntryLog(database).load());
+                if (slot > currentSlot) {
+                    throw new StoreFailedException(
+                            current + " would replace " + other + ", but holds slot " + currentSlot
+                                    + " instead of the later slot " + slot + ". Nothing was deleted. Move " + current
+                                    + " out of the store, and restart this member",
+                            null);
+                }
+            }
+        }
     }
 
     /**

@@ -68,8 +68,9 @@ final class StoreErrors {
     private static String explain(RocksDBException error) {
         String text = String.valueOf(error.getMessage());
         Status.Code code = code(error);
-        String rebuild =
-                "move that directory away, keep the data directory of the node or host, and restart this member: it fetches the state from the others. If it is the only member, restore a backup";
+        String rebuild = "move that directory away, keep the data directory of the node or host, and restart this"
+                + " member: it fetches the state from the others. Keep the others running, and delete nothing until"
+                + " this member is ready. If no other member has the data, put the lost files back or restore a backup";
         // Check the message before the error code. While it opens a database, RocksDB reports some of these errors as
         // corruption.
         if (isDiskFull(text)) {
