@@ -214,8 +214,9 @@ final class Diagnosis {
         } else if (storage.damaged() && !status.log().rebuilding()) {
             add(
                     Reason.STORAGE_DAMAGED,
-                    "files of the data directory were lost or corrupted, and no snapshot has replaced them yet",
-                    "Keep the " + noun + " running until it has repaired itself. Its log names the files");
+                    "files of the data directory or of a store were lost or corrupted, and are not replaced yet",
+                    "Keep the " + noun + " running. Its log names the files, and the remedy if it cannot repair"
+ + " itself. If every member reports this, stop none");
         }
         if (storage.writing().compareTo(WRITE_MAX) >= 0) {
             add(

@@ -163,8 +163,9 @@ public final class NodeStatus extends NodeStatusProperties {
         }
 
         /**
-         * {@return whether the running node has found lost or corrupt data that no snapshot has replaced yet} After a
-         * restart, the node would depend on other members for that data. A {@link #missingMarker} counts too.
+         * {@return whether the running node has found lost or corrupt files, in its data directory or a store, and has
+         * not replaced them yet} After a restart, the node would depend on other members for that data. A {@link
+         * #missingMarker} counts too.
          */
         default boolean damaged() {
             return false;
