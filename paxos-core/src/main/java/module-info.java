@@ -100,5 +100,6 @@ module dev.multipaxos {
             dev.multipaxos.testkit,
             dev.multipaxos.transport.netty;
     exports dev.multipaxos.wire.stored to
+            dev.multipaxos.sql,
             dev.multipaxos.testkit;
 }

@@ -44,7 +44,8 @@ public interface CheckpointStateMachine<C, R> extends ManagedStateMachine<C, R> 
      * into a backup. This method runs on a background thread and must not change the directory.
      *
      * @param checkpoint a directory that {@link #checkpoint} has created
-     * @throws StoreFailedException if the store is corrupt; the member stops
+     * @throws StoreFailedException if the store is corrupt; the member reports {@code STORAGE_DAMAGED} until a later
+     *     checkpoint succeeds
      * @throws IOException if the check could not run; the checkpoint is discarded
      */
     default void verifyCheckpoint(Path checkpoint) throws IOException {}

@@ -5,7 +5,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reports that a state machine's own store has failed on this member, for example because its disk is full or a file is
  * corrupt. Unlike other exceptions from a state machine, this one means that the command or query is not at fault. The
- * member stops with the exception's message, and clients retry on another member.
+ * member stops with the exception's message, and clients retry on another member. If only the writing of a snapshot
+ * fails, the member keeps running and reports {@code STORAGE_DAMAGED}, because a peer may have asked for it.
  */
 public final class StoreFailedException extends RuntimeException {
     private static final long serialVersionUID = 1;

@@ -47,7 +47,7 @@ public interface StoreReporter {
      *
      * @return what is lost, and the remedy; empty, the default, if nothing is lost or the store is not open. The
      *     library logs the text, health reports {@link NodeHealth.Reason#STORAGE_DAMAGED}, and the member is not safe
-     *     to stop. An exception counts as a loss
+     *     to stop. An exception counts as a loss, and so does a call that has not returned after two seconds
      */
     default String checkStoreFiles() {
         return "";

@@ -48,6 +48,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Recovers members whose state is in a store, after their logs were trimmed. */
 @Timeout(600)
@@ -524,9 +526,10 @@ class RecoverStoresTest {
                 .start();
     }
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
     @Tag("slow")
-    void a_sql_member_is_recovered_from_a_moved_directory_without_an_option() throws IOException {
+    void a_sql_member_is_recovered_from_a_moved_directory_without_an_option(boolean lacksPointer) throws IOException {
         List<Integer> rows = new ArrayList<>();
         try (SqlDatabase database = sql(data(1), 1)) {
             database.migrate("1", "CREATE TABLE t (id INTEGER PRIMARY KEY, v TEXT)");
@@ -538,6 +541,9 @@ class RecoverStoresTest {
                     })));
         }
         Path moved = Files.move(data(1), directory.resolve("moved"));
+        if (lacksPointer) {
+            Files.delete(moved.resolve("sql/CURRENT"));
+        }
         Map<Path, Bytes> before = contents(moved.resolve("sql"));
         Path reserve = moved.resolve("log").resolve("RESERVE");
         long reserveBytes = Files.size(reserve);

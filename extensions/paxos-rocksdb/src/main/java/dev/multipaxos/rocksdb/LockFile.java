@@ -1,5 +1,6 @@
 package dev.multipaxos.rocksdb;
 
+import dev.multipaxos.util.DirectoryLock;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
@@ -7,7 +8,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -39,10 +39,8 @@ final class LockFile {
         }
     }
 
-    /** Windows has no file keys, and does not let a locked file be replaced. */
     private Object key() throws IOException {
-        return Objects.requireNonNullElse(
-                Files.readAttributes(file, BasicFileAttributes.class).fileKey(), file);
+        return Objects.requireNonNullElse(DirectoryLock.fileKey(file), file);
     }
 
     /** Locks the file to which the name leads now, and returns whether this process holds that lock. */

@@ -192,9 +192,7 @@ public abstract class RocksStateMachine<C, R>
         try (Database copy = Database.open(store, checkpoint, Database.Mode.READ_ONLY)) {
             copy.verify();
         } catch (StoreFailedException e) {
-            // Stop this member only for corruption, and report other failures as an IOException. A lagging member can
-            // make all other members take and verify a checkpoint. If a lack of resources during the verification were
-            // fatal, all of those members could stop. The same holds for lost files, so the store must confirm it.
+            // A lack of resources or a lost file can fail the verification too, so the store must confirm corruption.
             OpenStore open = current;
             if (e.getCause() instanceof RocksDBException cause
                     && (!StoreErrors.isCorruption(cause) || (open != null && !open.isCorrupt()))) {

@@ -159,6 +159,25 @@ class RocksNodesTest {
     }
 
     @Test
+    @Tag("slow")
+    void a_request_for_the_snapshot_of_a_corrupt_store_stops_no_member() throws IOException {
+        Cluster.awaitBootstrapped(startWithoutCompaction(1), startWithoutCompaction(2), startWithoutCompaction(3));
+        node(1).propose("fill 0 500").join();
+        passLog(node(1), tables.values());
+        node(3).close();
+        Directories.delete(store(3));
+        Table.corrupt(store(1), ".sst");
+        Table.corrupt(store(2), ".sst");
+
+        startWithoutCompaction(3);
+
+        Cluster.await(() -> node(1).status().storage().damaged()
+                && node(2).status().storage().damaged());
+        assertThat(node(1).checkStopSafety(Duration.ofMinutes(1)).join().toString())
+                .contains("stop none");
+    }
+
+    @Test
     void a_node_that_is_restored_from_a_backup_has_the_data_and_keeps_no_snapshot_file() throws IOException {
         start(1, 1).propose("fill 0 500").join();
         String expected = summary(1);

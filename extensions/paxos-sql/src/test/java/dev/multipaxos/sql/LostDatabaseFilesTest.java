@@ -4,13 +4,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Consistency;
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.sql.proto.SqlProto.Request;
+import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.util.Directories;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.stored.StoreBinding;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -176,6 +183,50 @@ class LostDatabaseFilesTest {
             assertThatThrownBy(member::dump).hasMessageContaining("was deleted or replaced");
         }
         assertStored(files(), 2);
+    }
+
+    @Test
+    void a_leader_executes_no_transaction_on_an_earlier_copy() throws IOException {
+        Path copy = Files.createDirectory(directory.resolve("copy"));
+        try (LocalMember member = withOneRow()) {
+            copyInto(copy);
+            member.update("INSERT INTO t VALUES(2)");
+        }
+        try (LocalMember member = new LocalMember(files(), log)) {
+            Directories.delete(files());
+            Files.move(copy, files());
+
+            assertThatThrownBy(() -> member.update("DELETE FROM t WHERE id = 2"))
+                    .hasMessageContaining("was deleted or replaced");
+            member.machine().compact();
+            member.update("DELETE FROM t WHERE id = 2");
+        }
+        assertStored(files(), 1);
+    }
+
+    @Test
+    void a_start_neither_opens_nor_deletes_the_database_of_another_data_directory() throws Exception {
+        withOneRow().close();
+        Path foreign = Files.copy(files().resolve("db-1"), files().resolve("db-2"));
+        bind(files().resolve("db-1"), 1, log.size());
+        bind(foreign, 2, 1_000);
+
+        assertStored(files(), 1);
+        assertThat(foreign).exists();
+    }
+
+    private static void bind(Path file, long storageId, long slot) throws SQLException {
+        try (Connection connection = Connections.writer(file);
+                PreparedStatement insert = connection.prepareStatement("INSERT INTO paxos_entry VALUES(?, ?)")) {
+            insert.setBytes(1, Bytes.utf8(StoreBinding.KEY).toArray());
+            insert.setBytes(
+                    2,
+                    new StoreBinding(storageId, 1, 1, slot)
+                            .encode(new FeatureLevels(1, 0, 0, 0))
+                            .toArray());
+            insert.executeUpdate();
+            Connections.run(connection, "UPDATE paxos_state SET slot = " + slot);
+        }
     }
 
     private void copyInto(Path copy) throws IOException {

@@ -4,6 +4,7 @@ import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.stored.StoreBinding;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -18,7 +19,7 @@ public final class ClusterFeatureLevels {
      * The key of the entry that holds the levels in a state machine's own store. The same entry also records which data
      * directory and which cluster the store belongs to.
      */
-    static final Bytes KEY = Bytes.utf8("v");
+    static final Bytes KEY = Bytes.utf8(StoreBinding.KEY);
 
     private final int node;
     private final FeatureLevels own;

@@ -578,7 +578,8 @@ public final class GroupRuntime<C, R> {
                 .lag(Duration.ofNanos(lags ? assembly.fitnessReports().lagNanos() : 0))
                 .logTime(Instant.ofEpochMilli(assembly.execution().logTimeMillis()))
                 .rebuilding(why == null && lacksData())
-                .damaged((why == null && assembly.snapshots().isDamaged()) || isStoreDamaged || !missingMarker.isEmpty())
+                .damaged(
+                        (why == null && assembly.snapshots().isDamaged()) || isStoreDamaged || !missingMarker.isEmpty())
                 .missingMarker(missingMarker)
                 .cursors(cursors())
                 .workProblems(workProblems == null ? List.of() : workProblems.describe())

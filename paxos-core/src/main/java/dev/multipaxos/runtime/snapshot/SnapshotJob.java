@@ -349,9 +349,13 @@ public final class SnapshotJob implements Job {
 
     private void failed(CapturedState state, Exception why) {
         if (StoreFailedException.unwrap(why) instanceof StoreFailedException failure) {
-            throw failure;
-        }
-        if (!finished) {
+            // One lagging member asks all others for a snapshot, so this must not stop them.
+            LOG.error(
+                    "node {} cannot copy its store, and keeps running. Stop it only if another member with this data"
+                            + " is ready and undamaged: {}",
+                    node,
+                    failure.getMessage());
+        } else if (!finished) {
             LOG.warn(
                     "node {} could not take a snapshot of slot {}{}; it continues, and keeps its log until"
                             + " a snapshot succeeds",

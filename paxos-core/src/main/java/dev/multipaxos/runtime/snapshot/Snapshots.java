@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.snapshot;
 
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.Retention;
+import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
@@ -97,6 +98,7 @@ public final class Snapshots implements Deadlines.Task {
     private long dueAtSlot = Long.MAX_VALUE; // A snapshot is due as soon as this slot is executed.
     private boolean distrustsRestore; // Whether an earlier restore has failed, or has left bytes unread.
     private TransferJob.@Nullable Copied copied; // A snapshot to delete once the store has made its slot durable.
+    private volatile boolean isStoreCorrupt; // Whether the store has failed while its last snapshot was written.
     private volatile View view;
     private Supplier<EncryptionStatus> encryption = () -> EncryptionStatus.NONE;
 
@@ -379,7 +381,7 @@ public final class Snapshots implements Deadlines.Task {
 
     /** {@return the value of {@link dev.multipaxos.NodeStatus.Storage#damaged}} Any thread may call this. */
     public boolean isDamaged() {
-        return repair.isDamaged();
+        return repair.isDamaged() || isStoreCorrupt;
     }
 
     /** {@return whether the member has lost data that it can still write from memory} Any thread may call this. */
@@ -526,6 +528,7 @@ public final class Snapshots implements Deadlines.Task {
             view = new View(id.slot(), taken.writtenMillis());
         }
         copied = null;
+        isStoreCorrupt = false;
         trim.taken(id);
         if (taken.unverified()) {
             snapshotVerification.begin(id);
@@ -586,6 +589,7 @@ public final class Snapshots implements Deadlines.Task {
 
     /** Handles a failed attempt. {@link Repair} schedules the next one. */
     public void onFailed(long slot, Throwable why) {
+        isStoreCorrupt |= StoreFailedException.unwrap(why) instanceof StoreFailedException;
         repair.failed(isAutomatic, deadlines.nowNanos());
         if (repair.isRetryDue()) {
             overdue.failed(why);
@@ -598,6 +602,7 @@ public final class Snapshots implements Deadlines.Task {
     public void onInstalled(View installed) {
         if (installed.slot() > view.slot()) {
             view = installed;
+            isStoreCorrupt = false;
             startPosition = journal.position();
             startApplyNanos = apply.applyNanos();
             repair.installed(installed.slot());

@@ -18,7 +18,7 @@ public final class StoreFileCheck {
     private static final Logger LOG = NodeLog.of(StoreFileCheck.class);
     private static final long INTERVAL_NANOS = 1_000_000_000;
 
-    /** No action waits for a check that has already taken this long, so that a hanging volume hides no status. */
+    /** A store that has not answered for this long counts as damaged, and no further status waits for it. */
     private static final long CHECK_NANOS_MAX = 2_000_000_000;
 
     private final Supplier<Collection<List<StoreReporter>>> reporters;
@@ -29,7 +29,8 @@ public final class StoreFileCheck {
     // These fields are guarded by this.
     private final List<Runnable> waiting = new ArrayList<>(); // They wait for a check that has not begun.
     private boolean isChecking;
-    private long beganNanos;
+    private long beganNanos; // when the check of the latest store began
+    private boolean hasLoggedHang;
 
     public StoreFileCheck(
             Supplier<Collection<List<StoreReporter>>> reporters, Executor background, LongSupplier nanoTime) {
@@ -40,14 +41,23 @@ public final class StoreFileCheck {
     }
 
     /**
-     * {@return whether the last check has found lost files} This also starts the next check if that is due, so the
-     * periodic health check keeps the result current.
+     * {@return whether the last check has found lost files, or hangs} This also starts the next check if that is due,
+     * so the periodic health check keeps the result current.
      */
     public boolean pollDamaged() {
         if (isDue()) {
             checkThen(() -> {});
         }
-        return !losses.isEmpty();
+        return !losses.isEmpty() || hangs();
+    }
+
+    private synchronized boolean hangs() {
+        boolean hangs = isChecking && nanoTime.getAsLong() - beganNanos >= CHECK_NANOS_MAX;
+        if (hangs && !hasLoggedHang) {
+            LOG.warn("the check of a store's files hangs, so they count as lost until it ends. Check the volume");
+        }
+        hasLoggedHang = hangs;
+        return hangs;
     }
 
     private synchronized boolean isDue() {
@@ -64,7 +74,7 @@ public final class StoreFileCheck {
     }
 
     private synchronized boolean enqueue(Runnable action) {
-        return (!isChecking || nanoTime.getAsLong() - beganNanos < CHECK_NANOS_MAX) && waiting.add(action);
+        return !hangs() && waiting.add(action);
     }
 
     private void startIfAwaited() {
@@ -94,7 +104,7 @@ public final class StoreFileCheck {
     private void check() {
         List<String> found = reporters.get().stream()
                 .flatMap(List::stream)
-                .map(StoreFileCheck::lossOf)
+                .map(this::lossOf)
                 .filter(loss -> !loss.isEmpty())
                 .sorted()
                 .toList();
@@ -106,7 +116,10 @@ public final class StoreFileCheck {
         losses = found;
     }
 
-    private static String lossOf(StoreReporter reporter) {
+    private String lossOf(StoreReporter reporter) {
+        synchronized (this) {
+            beganNanos = nanoTime.getAsLong();
+        }
         try {
             return reporter.checkStoreFiles().strip();
         } catch (RuntimeException e) {

@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  */
 public record StoreBinding(long storageId, long cluster, long instanceId, long slot) {
 
+    /** The key of the entry. */
+    public static final String KEY = "v";
+
     private static final Parser<CommonProto.StoreEntry> PARSER = HeaderFields.parser(CommonProto.StoreEntry.parser());
 
     /** {@return the value of an entry that holds the levels and this binding} */

@@ -3,9 +3,10 @@ package dev.multipaxos.runtime.snapshot;
 import static dev.multipaxos.runtime.snapshot.SnapshottingNode.NEW;
 import static dev.multipaxos.runtime.snapshot.SnapshottingNode.RETENTION;
 import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.api.Test;
+
 import dev.multipaxos.runtime.execution.Stateless;
 import dev.multipaxos.runtime.journal.JournalMetadata;
+import org.junit.jupiter.api.Test;
 
 /** Tests which snapshot a witness needs after it has lost files, and that the leader takes it. */
 class WitnessRepairTest {

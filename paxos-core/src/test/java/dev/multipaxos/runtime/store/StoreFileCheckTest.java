@@ -56,12 +56,12 @@ class StoreFileCheckTest implements StoreReporter {
     }
 
     @Test
-    void a_hanging_check_does_not_hold_up_later_questions() {
+    void a_hanging_check_counts_as_a_loss_and_does_not_hold_up_later_questions() {
         ask();
         nowNanos += 2 * SECOND_NANOS;
         ask();
 
-        assertThat(answers).hasSize(1);
+        assertThat(answers).containsExactly(true);
         assertThat(background).hasSize(1);
     }
 }

@@ -48,7 +48,8 @@ class AbandonedSegmentTest {
             urls.add(part.toUri().toURL());
         }
 
-        try (URLClassLoader earlier = new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+        try (URLClassLoader earlier =
+                new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
             Class<?> start = earlier.loadClass(Start.class.getName());
             assertThatThrownBy(() -> start.getMethod("from", Path.class).invoke(null, moved))
                     .cause()

@@ -13,6 +13,7 @@ import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.session.History;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.sql.store.DatabaseFiles;
 import dev.multipaxos.util.OneLineLog;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -49,7 +50,7 @@ final class BatchBuilder {
     /** The transaction that holds the lock. */
     private record Holder(Transaction transaction, StepRunner runner, DiskGuard space) {}
 
-    private final Path directory;
+    private final DatabaseFiles files;
     private final Timeouts timeouts;
     private final BatchLimits limits;
     private final LockQueue queue;
@@ -74,7 +75,7 @@ final class BatchBuilder {
      * @param complete receives each closed batch that has a finished transaction, to propose it
      */
     BatchBuilder(
-            Path directory,
+            DatabaseFiles files,
             Timeouts timeouts,
             BatchLimits limits,
             LockQueue queue,
@@ -84,7 +85,7 @@ final class BatchBuilder {
             LongFunction<CompletableFuture<Boolean>> isLastBatch,
             Supplier<ClusterDisks> disks,
             Consumer<OpenBatch> complete) {
-        this.directory = directory;
+        this.files = files;
         this.timeouts = timeouts;
         this.limits = limits;
         this.queue = queue;
@@ -306,6 +307,9 @@ final class BatchBuilder {
 
     private void begin(Transaction transaction, Path file) throws SQLException {
         if (workspace == null) {
+            if (files.isDetached(file)) { // A new connection could read an earlier copy.
+                throw new SQLException(file + " was deleted or replaced, and is not written again yet");
+            }
             workspace = new Workspace(file);
             workspace.whileBusy(() -> {
                 if (holder != null) {
@@ -314,7 +318,7 @@ final class BatchBuilder {
             });
         }
         if (batch == null) {
-            batch = new OpenBatch(workspace, directory, limits, transaction);
+            batch = new OpenBatch(workspace, files.directory(), limits, transaction);
         }
         OpenBatch open = batch;
         Write first = transaction.first;
@@ -355,7 +359,7 @@ final class BatchBuilder {
                                     || (!shares && snapshots.prepareMove(transaction));
                         },
                         timeouts,
-                        () -> directory.toFile().getUsableSpace()),
+                        () -> files.directory().toFile().getUsableSpace()),
                 new DiskGuard(disks, new DatabaseSize(workspace, file)));
         transaction.drawn.rewind(shares);
         workspace.drawFrom(transaction.drawn);

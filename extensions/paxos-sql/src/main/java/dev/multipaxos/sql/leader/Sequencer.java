@@ -5,6 +5,7 @@ import dev.multipaxos.service.ClusterDisks;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Upgrade;
 import dev.multipaxos.sql.session.Endpoint;
+import dev.multipaxos.sql.store.DatabaseFiles;
 import dev.multipaxos.sql.text.SqlText;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.Threads;
@@ -88,11 +89,11 @@ public final class Sequencer implements AutoCloseable {
     private long clientBatchNanos;
     private long tickNanos = System.nanoTime();
 
-    public Sequencer(Path directory, Timeouts timeouts) {
+    public Sequencer(DatabaseFiles files, Timeouts timeouts) {
         queue = new LockQueue(timeouts);
         snapshots = new SnapshotTransactions(queue, timeouts);
         builder = new BatchBuilder(
-                directory,
+                files,
                 timeouts,
                 limits,
                 queue,

@@ -303,6 +303,9 @@ final class Compactor implements AutoCloseable {
                 checkpoints.checkpoint(); // The switch waits for a running checkpoint, so the next one must be short.
                 started.catchUp();
                 crashPoints.reached("the copy has caught up");
+                if (files.isDetached(of)) { // The rebuild may have read an earlier copy.
+                    throw new IOException(of + " was deleted or replaced");
+                }
                 old = pauses.await(() -> started.finish(store.database()) ? switchTo(started.target()) : null);
             }
             policy.rebuilt(usage, copyBytes, startNanos, System.nanoTime());

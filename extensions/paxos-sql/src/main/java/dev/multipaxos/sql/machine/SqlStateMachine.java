@@ -154,7 +154,7 @@ public final class SqlStateMachine
         SqliteVersion.check();
         files.createDirectory();
         temporaryFiles = TemporaryFiles.in(files.directory());
-        sequencer = new Sequencer(files.directory(), timeouts);
+        sequencer = new Sequencer(files, timeouts);
         store = new SlotStore(files, sequencer(), applied, checkpointNanos, new Wakeups(), crashPoints, entries);
         setStagingTimes(slowBatchNanos, abandonedChunksNanos);
         store().recover();
@@ -245,6 +245,9 @@ public final class SqlStateMachine
         OpenDatabase current = database();
         try {
             if (store().staging().hasChunks()) { // The connection may be in use, and may see uncommitted rows.
+                if (files.isDetached(current.file())) {
+                    return OptionalLong.empty();
+                }
                 try (Connection committed = Connections.reader(current.file())) {
                     return RowDigest.of(new StatementCache(committed), at.slot());
                 }

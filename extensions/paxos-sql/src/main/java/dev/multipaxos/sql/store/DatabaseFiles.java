@@ -3,6 +3,7 @@ package dev.multipaxos.sql.store;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.text.SqlText;
 import dev.multipaxos.util.Directories;
+import dev.multipaxos.util.DirectoryLock;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
@@ -16,11 +17,9 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -197,16 +196,12 @@ public final class DatabaseFiles {
     /** {@return the identities of a database's file and write-ahead log; empty if one of them is missing} */
     private static List<Object> keys(Path database) {
         try {
-            return List.of(key(database), key(WalFile.of(database)));
+            Object ofFile = DirectoryLock.fileKey(database);
+            Object ofLog = DirectoryLock.fileKey(WalFile.of(database));
+            return ofFile == null || ofLog == null ? List.of() : List.of(ofFile, ofLog);
         } catch (IOException e) {
             return List.of();
         }
-    }
-
-    /** Windows has no file keys, and does not let an open file be replaced. */
-    private static Object key(Path file) throws IOException {
-        return Objects.requireNonNullElse(
-                Files.readAttributes(file, BasicFileAttributes.class).fileKey(), file);
     }
 
     /**

@@ -1,13 +1,17 @@
 package dev.multipaxos.sql.store;
 
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.sqlite.SqlFunctions;
 import dev.multipaxos.util.OneLineLog;
+import dev.multipaxos.wire.stored.StoreBinding;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +23,8 @@ import org.slf4j.Logger;
  * shows which one is the newest, because files may have been moved away and back.
  *
  * @param newest the database with the highest slot; null if there is none
- * @param obsolete the files that are unfinished, or have no later slot. An unreadable database is not among them
+ * @param obsolete the files that are unfinished, or have no later slot. An unreadable database is not among them,
+ *     nor is one of another data directory
  */
 record FoundDatabases(@Nullable Path newest, List<Path> obsolete) {
     private static final Logger LOG = OneLineLog.of(FoundDatabases.class);
@@ -44,7 +49,9 @@ record FoundDatabases(@Nullable Path newest, List<Path> obsolete) {
                 continue;
             }
             long slot = slot(file, newestSlot);
-            if (slot > newestSlot) {
+            if (newest != null && newestSlot >= 0 && slot >= 0 && haveDifferentOwners(newest, file)) {
+                LOG.warn("{} belongs to another data directory than {}, and is ignored", file, newest);
+            } else if (slot > newestSlot) {
                 if (newest != null && newestSlot >= 0) {
                     obsolete.add(newest);
                 }
@@ -58,6 +65,26 @@ record FoundDatabases(@Nullable Path newest, List<Path> obsolete) {
             others.stream().filter(Files::notExists).forEach(obsolete::add);
         }
         return new FoundDatabases(newest, obsolete);
+    }
+
+    private static boolean haveDifferentOwners(Path one, Path other) throws IOException {
+        StoreBinding first = binding(one);
+        StoreBinding second = binding(other);
+        return first != null && second != null && first.storageId() != second.storageId();
+    }
+
+    private static @Nullable StoreBinding binding(Path file) throws IOException {
+        try (Connection connection = Connections.reader(file)) {
+            SqlFunctions.addNewId(connection);
+            try (PreparedStatement query = connection.prepareStatement("SELECT value FROM paxos_entry WHERE key = ?")) {
+                query.setBytes(1, Bytes.utf8(StoreBinding.KEY).toArray());
+                ResultSet row = query.executeQuery();
+                return row.next() ? StoreBinding.decode(Bytes.wrap(row.getBytes(1))) : null;
+            }
+        } catch (SQLException e) {
+            LOG.warn("the owner of {} cannot be read: {}", file, Connections.message(e));
+            return null;
+        }
     }
 
     private static boolean isInWalMode(Path file) throws IOException {

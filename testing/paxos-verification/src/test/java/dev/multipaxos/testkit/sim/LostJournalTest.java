@@ -15,7 +15,12 @@ class LostJournalTest {
 
     private static DamagedCluster cluster(boolean isHost) {
         DamagedCluster cluster = new DamagedCluster(new DamagedMember.Setup(
-                isHost, false, 200_000, new AddressNetwork(Duration.ZERO), new SplittableRandom(1)));
+                isHost,
+                DamagedMember.Layout.FULL,
+                false,
+                200_000,
+                new AddressNetwork(Duration.ZERO),
+                new SplittableRandom(1)));
         assertThat(cluster.heals()).isTrue();
         return cluster;
     }
