@@ -122,7 +122,7 @@ public final class NodeHealth {
         STORE_BLOCKED(false),
         /** The journal cannot be trimmed, so it may fill the disk: {@link NodeStatus.Storage#trimObstacle}. */
         JOURNAL_UNTRIMMED(false),
-        /** Files that a restart needs were lost or corrupted, and not yet replaced: {@link NodeStatus.Storage#damaged}. */
+        /** Files that a restart needs are lost or corrupt: {@link NodeStatus.Storage#damaged}. */
         STORAGE_DAMAGED(false),
         /** Clients use nine tenths of the allowed connections, or more: {@link NodeStatus.Load#clientConnections}. */
         CLIENTS_NEAR_LIMIT(false),
