@@ -216,7 +216,7 @@ final class Diagnosis {
                     Reason.STORAGE_DAMAGED,
                     "files of the data directory or of a store were lost or corrupted, and are not replaced yet",
                     "Keep the " + noun + " running. Its log names the files, and the remedy if it cannot repair"
-                            + " itself. If every member reports this, stop none");
+                            + " itself. If every member reports this, stop none that still serves the data");
         }
         if (storage.writing().compareTo(WRITE_MAX) >= 0) {
             add(

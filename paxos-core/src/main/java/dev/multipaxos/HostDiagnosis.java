@@ -79,7 +79,8 @@ final class HostDiagnosis {
                         "being rebuilt",
                         "Start the group's other hosts if they are down, and keep their directories: this host has no"
                                 + " complete copy until it has fetched one from them. If every host lacks the data, put"
-                                + " the files back or restore a backup");
+                                + " the files back or restore a backup. If that is impossible, use `paxos recover`"
+                                + " (docs/guide/recovery.md)");
             case GROUPS_LEADERLESS ->
                 problem(
                         groups,

@@ -109,7 +109,9 @@ final class StopSafetyRule {
      */
     private @Nullable String whyNoRestart(int member) {
         for (NodeStatus status : responses.values()) {
-            if (status.node() == member && status.storage().damaged()) {
+            if (status.node() == member && !status.storage().missingMarker().isEmpty()) {
+                return "its file " + status.storage().missingMarker() + " of requireMarker is missing";
+            } else if (status.node() == member && status.storage().damaged()) {
                 return "it has lost files, and has not replaced them yet";
             }
             for (Problem problem : status.security().problems()) {

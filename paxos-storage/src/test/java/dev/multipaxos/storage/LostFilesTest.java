@@ -292,6 +292,20 @@ class LostFilesTest implements DamageListener {
     }
 
     @Test
+    void a_lost_active_segment_is_reported_before_the_slow_part_of_the_repair() throws Exception {
+        try (FileStorage storage = running()) {
+            List<Long> reportedFirst = new ArrayList<>();
+            long end = storage.durablePosition();
+            disk.list().forEach(disk::remove);
+            disk.beforeNextForce = () -> reportedFirst.addAll(damagedUpTo);
+
+            storage.checkFiles();
+
+            assertThat(reportedFirst).containsExactly(end);
+        }
+    }
+
+    @Test
     void an_active_segment_that_is_replaced_by_a_copy_is_left() throws Exception {
         try (FileStorage storage = on(disk)) {
             Fixture.start(storage);

@@ -351,7 +351,6 @@ public final class HostRuntime {
                         .fileChecks()
                         .checkThen(() -> 0, () -> parts.mailbox().add(next -> then.run())),
                 () -> loop.stopReason() == null,
-                () -> parts.storage().writingNanos() > loop.electionNanos(),
                 () -> parts.journal().isDamaged()
                         || parts.catalogNode().assembly().snapshots().isRepairing()
                         || groups().stream().anyMatch(group -> group.hasSnapshots(Snapshots::isRepairing)));

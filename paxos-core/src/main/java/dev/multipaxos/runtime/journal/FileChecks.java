@@ -45,12 +45,8 @@ public final class FileChecks {
 
     /** Works like {@link #checkThen(Runnable)}, for a storage thread that other groups use too. */
     public void checkThen(LongSupplier writingNanos, Runnable action) {
-        if (writingNanos.getAsLong() > WRITING_NANOS_MAX) {
-            action.run();
-            return;
-        }
         afterStores.execute(() -> {
-            if (!mailbox.add(loop -> enqueue(action))) {
+            if (writingNanos.getAsLong() > WRITING_NANOS_MAX || !mailbox.add(loop -> enqueue(action))) {
                 action.run();
             }
         });
@@ -63,10 +59,13 @@ public final class FileChecks {
         }
         waiting.add(action);
         journal.submitOffLoop(() -> {
+            boolean hasMarker = marker.exists();
             storage.checkFiles();
-            marker.check();
             journal.writer().pollSpace(); // Frequent checks keep the journal from becoming idle, which also polls.
-            mailbox.add(loop -> waiting.remove(0).run());
+            mailbox.add(loop -> {
+                marker.report(hasMarker);
+                waiting.remove(0).run();
+            });
         });
     }
 }

@@ -1,19 +1,24 @@
 package dev.multipaxos.runtime.journal;
 
+import dev.multipaxos.runtime.loop.NodeLog;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Watches the file of {@code requireMarker}. Without that file the member cannot restart, and may be writing to the
  * wrong volume. Thread-safe.
  */
 public final class VolumeMarker {
+    private static final Logger LOG = NodeLog.of(VolumeMarker.class);
+
     private final @Nullable Path file;
     private final AtomicBoolean isChecking = new AtomicBoolean();
     private volatile String missing = "";
+    private volatile Runnable checkFiles = () -> {};
 
     /** Creates a watcher, which finds nothing if the member requires no file. */
     public VolumeMarker(@Nullable Path file) {
@@ -27,16 +32,38 @@ public final class VolumeMarker {
     public String missing(Executor background) {
         if (file != null && !isChecking.getAndSet(true)) {
             background.execute(() -> {
-                check();
+                if (!exists()) {
+                    report(false);
+                } else if (!missing.isEmpty()) {
+                    checkFiles.run();
+                }
                 isChecking.set(false);
             });
         }
         return missing;
     }
 
+    /**
+     * Sets the action that starts {@link FileChecks}. Only those report that the file is back, because a volume returns
+     * without the data that was written meanwhile.
+     */
+    public void onReturn(Runnable action) {
+        checkFiles = action;
+    }
+
     /** Looks for the file, which may block. */
-    synchronized void check() {
-        missing =
-                file == null || Files.exists(file) ? "" : file.toAbsolutePath().toString();
+    boolean exists() {
+        return file == null || Files.exists(file);
+    }
+
+    synchronized void report(boolean exists) {
+        if (exists || file == null) {
+            missing = "";
+        } else if (missing.isEmpty()) {
+            missing = file.toAbsolutePath().toString();
+            LOG.warn(
+                    "the file {} of requireMarker is missing. Keep this member running, and check that its volume is mounted",
+                    missing);
+        }
     }
 }

@@ -100,6 +100,7 @@ public final class NodeRuntime<C, R> {
         this.assembly = group.assembly();
         assembly.admin().rotateKeysBy(new KeyRotationRequests(this::finishKeyRotation));
         this.fileChecks = new FileChecks(settings.storage(), group.marker(), assembly.storage(), assembly.mailbox());
+        group.marker().onReturn(() -> fileChecks.checkThen(() -> {}));
         Optional.ofNullable(group.storeFiles()).ifPresent(fileChecks::include);
         assembly.admin().reportStatusBy(fileChecks::checkThen);
         this.loop = new NodeLoop(settings, group, environment.meters(), time, this::onLoopEnded);
@@ -312,8 +313,6 @@ public final class NodeRuntime<C, R> {
             RepairBeforeClose.await(
                     then -> fileChecks.checkThen(() -> 0, then),
                     () -> group.stopReason() == null,
-                    () -> journal().writingNanos()
-                            > settings.timing().electionTimeout().toNanos(),
                     assembly.snapshots()::isRepairing);
         }
     }

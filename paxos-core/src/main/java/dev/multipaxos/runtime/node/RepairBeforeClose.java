@@ -16,22 +16,18 @@ public final class RepairBeforeClose {
     private RepairBeforeClose() {}
 
     /**
-     * Checks the files, and waits for their repair, but no longer than a shutdown waits for application code.
+     * Checks the files, and waits for their repair, but no longer than a shutdown waits for application code. A
+     * long write is no reason to give up, because it may be the repair itself, which fills a new segment.
      *
      * @param checkThen runs an action when the findings of a check have reached the event loop
      * @param isRunning whether the member has not stopped
-     * @param hangs whether the disk hangs, in which case the check is not awaited
      */
-    public static void await(
-            Consumer<Runnable> checkThen,
-            BooleanSupplier isRunning,
-            BooleanSupplier hangs,
-            BooleanSupplier isRepairing) {
+    public static void await(Consumer<Runnable> checkThen, BooleanSupplier isRunning, BooleanSupplier isRepairing) {
         AtomicBoolean isChecked = new AtomicBoolean();
         checkThen.accept(() -> isChecked.set(true));
         boolean wasInterrupted = false;
         long startNanos = System.nanoTime();
-        while (isRunning.getAsBoolean() && (isChecked.get() ? isRepairing.getAsBoolean() : !hangs.getAsBoolean())) {
+        while (isRunning.getAsBoolean() && (!isChecked.get() || isRepairing.getAsBoolean())) {
             if (System.nanoTime() - startNanos > NodeThreads.SHUTDOWN_TIMEOUT_NANOS) {
                 LOG.warn("the member closes before it has checked and repaired its files. If files are lost, keep the"
                         + " other members running until this one has started again");

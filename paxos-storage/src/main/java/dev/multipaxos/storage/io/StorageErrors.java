@@ -58,7 +58,8 @@ public final class StorageErrors {
         return new StorageException(
                 Code.DAMAGED,
                 file + ": " + ABANDONED + ". Start the member from the directory to which its path led at that time,"
-                        + " which may lie under the mount point. If that is impossible, keep both directories. Replace"
+                        + " which may lie under the mount point, and copy any file of requireMarker there."
+                        + " If that is impossible, keep both directories. Replace"
                         + " the member while the other members are a majority, and otherwise use paxos recover"
                         + " (docs/guide/disks-and-memory.md#moved-files-and-unmounted-volumes).",
                 null);

@@ -68,12 +68,16 @@ public final class DirectoryCheck {
         } catch (IOException e) {
             LOG.debug("{}: the files could not be checked", directory.disk().describe(""), e);
         }
+        boolean isActiveLost = segments.get(segments.size() - 1).isLost;
+        if (isActiveLost) {
+            journal.sync(); // This fixes the end of the segment.
+        }
+        reportLost(segments); // A status does not wait for the repairs, which can take seconds.
         directory.restoreMetadata();
         directory.diskReserve().ensureMinimum();
-        if (segments.get(segments.size() - 1).isLost) {
+        if (isActiveLost) {
             journal.roll();
         }
-        reportLost(index.segments());
         snapshots.checkFiles(snapshotsMax);
         List<SnapshotStore.Id> now = snapshots.whole();
         if (!now.equals(knownSnapshots) && directory.manifest().durable() < journal.durable()) {
@@ -85,6 +89,7 @@ public final class DirectoryCheck {
     private void restoreLock() throws IOException {
         Disk disk = directory.disk();
         if (disk.hasLostLock(StorageDirectory.LOCK)) {
+            directory.checkNotTakenOver();
             String path = disk.describe(StorageDirectory.LOCK);
             LOG.warn("{}: was deleted, moved or replaced by another program, and is locked again", path);
             if (!disk.renewLock(StorageDirectory.LOCK)) {
@@ -116,12 +121,14 @@ public final class DirectoryCheck {
     /** Reports the newest of the lost segments that have not been reported yet. */
     private void reportLost(List<Segment> segments) {
         boolean isNewest = true;
-        for (int i = segments.size() - 2; i >= 0; i--) {
+        for (int i = segments.size() - 1; i >= 0; i--) {
             Segment segment = segments.get(i);
             if (listener != null && segment.isLost && reported.add(segment) && isNewest) {
                 isNewest = false;
                 String file = directory.disk().describe(segment.name);
-                listener.journalDamaged(file, segments.get(i + 1).header.logicalStart());
+                listener.journalDamaged(
+                        file,
+                        i + 1 < segments.size() ? segments.get(i + 1).header.logicalStart() : journal.durable());
             }
         }
         reported.retainAll(segments);

@@ -13,6 +13,9 @@ import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.Timing;
+import dev.multipaxos.spi.ForwardingStorage;
+import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.FileStorage;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -21,6 +24,7 @@ import java.io.InputStream;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -94,6 +98,7 @@ class LostFileHealthTest {
     @Test
     void a_member_is_not_safe_to_stop_while_its_marker_is_missing(@TempDir Path data) throws IOException {
         startThree(data);
+        nodes.get(2).propose("x").join();
         await(() -> nodes.get(0).checkStopSafety(LONG).join().isSafe());
         Path marker = data.resolve("VOLUME3");
 
@@ -101,8 +106,13 @@ class LostFileHealthTest {
 
         await(() -> nodes.get(2).status().health().has(NodeHealth.Reason.STORAGE_DAMAGED));
         assertThat(nodes.get(2).status().health().toString()).contains(marker.toString());
-        assertThat(nodes.get(0).checkStopSafety(LONG).join().isSafeToStop(3)).isFalse();
+        assertThat(nodes.get(0).checkStopSafety(LONG).join().unsafe().get(3)).contains(marker.toString());
+
+        deleteJournal(data.resolve("n3")); // The volume returns without the latest files.
         Files.createFile(marker);
+        await(() -> nodes.get(2).status().storage().missingMarker().isEmpty());
+        assertThat(nodes.get(2).status().storage().damaged()).isTrue();
+        maySnapshot.complete(true);
         await(() -> nodes.get(0).checkStopSafety(LONG).join().isSafe());
     }
 
@@ -155,6 +165,31 @@ class LostFileHealthTest {
                 assertThat(node.propose("x").join()).isEqualTo(run);
                 deleteJournal(data);
             }
+        }
+    }
+
+    @Test
+    void a_closing_node_waits_for_a_check_that_outlasts_the_election_timeout(@TempDir Path data) throws IOException {
+        maySnapshot.complete(true);
+        Duration slow = Timing.defaults().electionTimeout().multipliedBy(2);
+        nodes.add(PaxosNode.builder(new Counter("node"), Codec.utf8(), Codec.int64())
+                .member(1, Membership.of("1=local:1"))
+                .transport(new LocalNetwork(1).transport(1))
+                .storage(new ForwardingStorage(FileStorage.at(data).withSegmentBytes(64 << 10)) {
+                    @Override
+                    public void checkFiles() throws StorageException {
+                        await(() -> nodes.get(0).status().storage().writing().compareTo(slow) > 0);
+                        super.checkFiles();
+                    }
+                })
+                .start());
+        nodes.get(0).propose("x").join();
+        deleteJournal(data);
+
+        nodes.get(0).close();
+
+        try (PaxosNode<String, Long> node = startAlone(data)) {
+            assertThat(node.propose("x").join()).isEqualTo(2);
         }
     }
 

@@ -220,7 +220,7 @@ final class Compactor implements AutoCloseable {
             if (next != null) {
                 files.discard(next);
             }
-            if (!hasLoggedLoss) {
+            if (!hasLoggedLoss && files.isLost()) { // The files may have been moved back meanwhile.
                 LOG.error(
                         "files of the database in {} were deleted or replaced, and cannot be written again: {}. Check"
                                 + " the disk's free space and permissions. Do not stop this member unless another"

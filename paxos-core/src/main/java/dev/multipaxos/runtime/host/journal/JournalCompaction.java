@@ -50,6 +50,7 @@ final class JournalCompaction {
     private final Set<GroupStorage> requested = new LinkedHashSet<>(); // The groups that were asked for a snapshot.
     private final ArrayDeque<GroupStorage> ready = new ArrayDeque<>();
     private final List<GroupTrim> trims = new ArrayList<>();
+    private final List<GroupStorage> unrepaired = new ArrayList<>(); // A repair could not copy their logs.
     private @Nullable LogRelocation copy;
     private boolean isInProgress;
     private boolean isRepair; // The journal has lost data, so even a short log needs a snapshot.
@@ -101,7 +102,7 @@ final class JournalCompaction {
 
     /** {@return how many bytes of the journal are retained for lagging members} */
     long keepBytes() {
-        return isSpaceLow() ? 0 : Math.min(retention.keepBytes(), journal.position() - urgentBelow);
+        return isSpaceLow() ? 0 : Math.min(retention.keepBytes(), Math.max(0, journal.position() - urgentBelow));
     }
 
     void step(long nowNanos) throws StorageException {
@@ -144,6 +145,9 @@ final class JournalCompaction {
 
     private void beginIfDue(long nowNanos) throws StorageException {
         long urgent = journal.takeDamage();
+        if (!unrepaired.isEmpty() && unrepaired.stream().allMatch(GroupStorage::hasUntrimmed)) {
+            urgent = Math.max(urgent, urgentBelow); // Later snapshots cover the slots that were in flight.
+        }
         isRepair = urgent > 0;
         if (nowNanos - requestedNanos >= URGENT_NANOS) {
             // While space stays low, wait until the journal has grown by more than the last compaction rewrote, or
@@ -160,9 +164,11 @@ final class JournalCompaction {
         if (urgent > 0 || journal.position() - startPosition >= intervalBytes()) {
             journal.sync();
             isInProgress = true;
+            unrepaired.clear();
             hasTimedOut = false;
             wasSpaceLow = isSpaceLow();
-            urgentBelow = Math.min(urgent, journal.position());
+            // A lost segment may end with the storage's own records, which journal.position() does not count yet.
+            urgentBelow = Math.min(urgent, journal.storage().durablePosition());
             startPosition = journal.position();
             repeatedBytes = 0;
             unvisited.addAll(journal.parts().values());
@@ -203,6 +209,9 @@ final class JournalCompaction {
         if (under.isDone()) {
             if (!under.isComplete()) {
                 under.part().cannotBeCopied();
+                if (isRepair) {
+                    unrepaired.add(under.part());
+                }
             }
             copy = null;
             restate(under.part(), under.isComplete() ? startPosition : 0);

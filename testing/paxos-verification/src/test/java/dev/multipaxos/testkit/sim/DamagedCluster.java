@@ -71,6 +71,18 @@ final class DamagedCluster {
         within(time, () -> false);
     }
 
+    /** Lets the members check their files while the leader has voted for a command that no other member has seen. */
+    void passWithCommandInFlight() {
+        for (DamagedMember member : members) {
+            if (!member.isWitness) {
+                CompletableFuture<?> unused = member.propose(++lastNumber);
+            }
+            for (int step = 0; step < IDLE_TICKS; step++) {
+                member.step(true);
+            }
+        }
+    }
+
     private boolean within(Duration time, BooleanSupplier condition) {
         for (long left = time.dividedBy(TICK); left > 0 && !condition.getAsBoolean(); left--) {
             tick();

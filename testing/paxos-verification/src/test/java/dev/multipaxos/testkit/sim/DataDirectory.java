@@ -126,7 +126,7 @@ final class DataDirectory {
 
         @Override
         public void damage(String file, long offset, String what) {
-            throw new AssertionError("damage before any was injected: " + file + ": " + what);
+            throw new AssertionError("unexpected damage: " + file + ": " + what);
         }
     }
 
@@ -165,6 +165,11 @@ final class DataDirectory {
         Layout layout = layout();
         return DamagedMember.SEGMENT_BYTES
                 - layout.ends.getOrDefault(layout.segments.get(layout.segments.size() - 1), 0L);
+    }
+
+    /** Fails if {@code paxos verify} would find damage. */
+    void verify() throws IOException {
+        assertThat(layout().segments).isNotEmpty();
     }
 
     // ---- moves

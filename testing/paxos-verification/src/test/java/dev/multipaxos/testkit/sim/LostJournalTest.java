@@ -7,7 +7,10 @@ import dev.multipaxos.NodeHealth;
 import dev.multipaxos.NodeHealth.Reason;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests what members do and report after the journal has been deleted on all of them. */
@@ -54,6 +57,30 @@ class LostJournalTest {
         cluster.members.forEach(DamagedMember::start);
 
         cluster.check(cluster.heals(), "the hosts have lost data");
+    }
+
+    @Test
+    @Tag("slow")
+    void a_host_trims_a_lost_segment_once_the_slots_that_were_in_flight_are_chosen() throws IOException {
+        for (int index = 0; index < 3; index++) { // One of them leads the group.
+            DamagedCluster cluster = cluster(true);
+            DamagedMember alone = cluster.members.get(index);
+            List<DamagedMember> others = cluster.members.stream()
+                    .filter(member -> !member.equals(alone))
+                    .toList();
+            CompletableFuture<?> unused = alone.propose(1_000);
+            alone.step(false);
+            others.forEach(member -> member.stop(false));
+            alone.directory.moveAway(".log");
+            cluster.pass(Duration.ofSeconds(2));
+
+            others.forEach(DamagedMember::start);
+            cluster.check(cluster.heals(), "the hosts do not heal");
+            cluster.pass(Duration.ofSeconds(2));
+
+            cluster.checkRepaired();
+            alone.directory.verify();
+        }
     }
 
     @Test

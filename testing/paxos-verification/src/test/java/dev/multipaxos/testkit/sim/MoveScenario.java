@@ -38,6 +38,8 @@ final class MoveScenario {
         IDLE,
         /** The next command needs a new segment. */
         SEGMENT_FILLS,
+        /** Votes for a command that is not chosen yet are among the lost records. */
+        IN_FLIGHT,
         /** The power fails while the member marks the segment that it leaves, or just afterwards. */
         CRASH_IN_MARK
     }
@@ -121,6 +123,9 @@ final class MoveScenario {
 
     private void goOn() throws IOException {
         write(what.moment() == Moment.SEGMENT_FILLS ? 3 : 0);
+        if (what.moment() == Moment.IN_FLIGHT) {
+            cluster.passWithCommandInFlight();
+        }
         awaitRepair();
         boolean movesBackLater = what.move() == Move.AWAY_AND_BACK && random.nextBoolean();
         if (what.move() == Move.EMPTY_DIRECTORY) {
@@ -185,7 +190,14 @@ final class MoveScenario {
             return;
         }
         cluster.check(!hasWholeDirectory, "the cluster does not heal by itself");
-        if (what.isOnAll()) {
+        if (what.isOnAll() && cluster.failed().isEmpty()) {
+            cluster.check(
+                    cluster.members.stream().anyMatch(member -> member.says("put the files back")),
+                    "the cluster cannot serve, and no member says what to do");
+            stopAll(true);
+            each("put the files back", DataDirectory::moveBack);
+            cluster.members.forEach(DamagedMember::start);
+        } else if (what.isOnAll()) {
             recover();
         } else {
             cluster.check(victims.get(0).says("replace"), "a member stops without the advice to replace it");
@@ -213,10 +225,13 @@ final class MoveScenario {
                 "the recovery refuses all directories");
     }
 
-    private void awaitRepair() {
+    private void awaitRepair() throws IOException {
         cluster.pass(DamageScenario.REPAIR_TIME);
         cluster.check(cluster.failed().isEmpty(), "a member has stopped");
         cluster.checkRepaired();
+        if (!what.isOnAll() || !what.layout().hasWitness()) { // A leader keeps the log after a snapshot that it sends.
+            each("verify the directory", DataDirectory::verify);
+        }
     }
 
     private void write(int commands) {
