@@ -159,12 +159,12 @@ public final class DirectoryLock implements Closeable {
 
     /**
      * {@return the identity of the file to which a path leads; null if there is none} On a file system that does not
-     * identify its files, all files with this path are equal.
+     * identify its files, all files have the same key.
      */
     public static @Nullable Object fileKey(Path file) throws IOException {
         try {
             return Objects.requireNonNullElse(
-                    Files.readAttributes(file, BasicFileAttributes.class).fileKey(), file);
+                    Files.readAttributes(file, BasicFileAttributes.class).fileKey(), file.getFileSystem());
         } catch (NoSuchFileException e) {
             return null;
         }

@@ -145,15 +145,15 @@ public interface Disk {
     }
 
     /**
-     * Identifies the file to which a name leads. No other file gets an equal key while that file is open. The default
-     * is for a disk on which no other program replaces files.
+     * Identifies the file to which a name leads. The key survives a rename, and no other file gets an equal one while
+     * that file is open. The default gives all files one key, which suits a disk on which no program replaces files.
      *
      * @param name the file name
      * @return the key, or null if the file is missing
      * @throws IOException if an I/O error occurs
      */
     default @Nullable Object fileKey(String name) throws IOException {
-        return list().contains(name) ? name : null;
+        return list().contains(name) ? this : null;
     }
 
     /**
