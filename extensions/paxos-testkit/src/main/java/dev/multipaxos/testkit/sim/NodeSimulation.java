@@ -307,7 +307,8 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
         boolean sameMembers = !swarm.drew(Fault.NEW_MEMBERS);
         int more = sameMembers ? random.nextInt(1 + sound.size() - swarm.needed()) : 0;
         boolean bootstrapped = nodes.stream().allMatch(SimulatedNode::isConfirmed); // bootstrap may need all nodes
-        while (bootstrapped && more-- > 0) {
+        boolean deploys = finishDeployment(sound);
+        while (bootstrapped && !deploys && more-- > 0) {
             offline.add(sound.remove(random.nextInt(sound.size())));
         }
         List<SimulatedNode> healed = new ArrayList<>(nodes);
@@ -390,6 +391,21 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
             clients.disconnect();
             checkNoLeaks(healed);
         }
+    }
+
+    /** Upgrades all nodes if the group may not serve before that, and returns whether it has done so. */
+    private boolean finishDeployment(List<SimulatedNode> sound) {
+        int version = rollout == null ? invariantChecker.levels().awaitedVersion() : 0;
+        if (version == 0) {
+            return false;
+        }
+        for (SimulatedNode node : nodes) {
+            node.deploy(version);
+            if (node.isUp() && sound.contains(node)) {
+                crash(node, true);
+            }
+        }
+        return true;
     }
 
     private void await(long bound, String what, List<SimulatedNode> healed, BooleanSupplier reached) {

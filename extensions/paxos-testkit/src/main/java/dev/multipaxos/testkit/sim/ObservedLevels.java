@@ -8,6 +8,7 @@ import dev.multipaxos.wire.stored.SnapshotPart;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,9 @@ final class ObservedLevels {
             new HashMap<>();
     private final List<FeatureLevels> levelsAfter = new ArrayList<>(); // the levels after each slot, from slot 0
 
+    private boolean usesEvents;
+    private boolean hasRunCommands;
+
     /** Starts with the levels that are needed to read the bootstrap configuration. */
     ObservedLevels(Collection<Integer> initialMembers, FeatureLevels initial, Observer observer) {
         this.initialMembers = initialMembers;
@@ -36,6 +40,22 @@ final class ObservedLevels {
     /** Records the levels that a starting node supports. */
     void starts(int node, FeatureLevels levels) {
         own.put(node, levels);
+    }
+
+    /** Records that the state machine uses timers or session-end events. */
+    void usesEvents() {
+        usesEvents = true;
+    }
+
+    /**
+     * {@return the application version that all members need before the first command can run; 0 if there is none} A
+     * new group that uses events waits for the end of a deployment ({@code docs/decisions/0091}).
+     */
+    int awaitedVersion() {
+        IntSummaryStatistics versions =
+                own.values().stream().mapToInt(FeatureLevels::version).summaryStatistics();
+        boolean waits = usesEvents && !hasRunCommands && !hadEvents(levelsAfter.size());
+        return waits && versions.getMin() < versions.getMax() ? versions.getMax() : 0;
     }
 
     /** Checks a newly proposed value. If it raises the levels, all nodes that have joined must support them. */
@@ -71,6 +91,7 @@ final class ObservedLevels {
 
     /** Checks the cluster version that is passed to a state machine together with a command. */
     void runs(int node, long slot, int version) {
+        hasRunCommands = true;
         int due = levelsAfter.get((int) slot).version();
         check(
                 version == due,

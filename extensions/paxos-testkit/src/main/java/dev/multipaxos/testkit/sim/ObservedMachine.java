@@ -61,6 +61,9 @@ final class ObservedMachine implements SimulatedStore.Owner {
         this.observer = observer;
         this.found = found;
         this.usesEvents = LogEvents.uses(machine);
+        if (usesEvents) {
+            invariantChecker.levels().usesEvents();
+        }
     }
 
     /** Starts the execution of a slot. */

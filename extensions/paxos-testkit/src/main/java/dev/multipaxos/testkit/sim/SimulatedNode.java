@@ -47,6 +47,7 @@ final class SimulatedNode extends SimulatedProcess {
 
     private int incarnation; // incremented at every start and every crash
     private int version; // the application version
+    private boolean isVersionFinal;
     // The number of times that the node's size limits were raised by an upgrade. An upgrade raises them only if the
     // node has voted. Otherwise the node may take them for a correction of its bootstrap configuration.
     private int upgrades;
@@ -383,8 +384,17 @@ final class SimulatedNode extends SimulatedProcess {
         started.begin();
     }
 
+    /** Installs the application version for all later starts, even if the node cannot start again. */
+    void deploy(int last) {
+        version = last;
+        isVersionFinal = true;
+        if (joined) {
+            reportLevels();
+        }
+    }
+
     private void upgrade() {
-        if (stranger == null && swarm.isUpgraded(id, incarnation)) {
+        if (stranger == null && !isVersionFinal && swarm.isUpgraded(id, incarnation)) {
             version++;
             upgrades += hasVoted ? 1 : 0;
             observer.struck(Fault.UPGRADES);
@@ -394,8 +404,12 @@ final class SimulatedNode extends SimulatedProcess {
             version = rollout.starts(this);
         }
         if (stranger == null) {
-            invariantChecker.levels().starts(id, swarm.levels(simulation.libraryLevel(version), version, upgrades));
+            reportLevels();
         }
+    }
+
+    private void reportLevels() {
+        invariantChecker.levels().starts(id, swarm.levels(simulation.libraryLevel(version), version, upgrades));
     }
 
     @Override
