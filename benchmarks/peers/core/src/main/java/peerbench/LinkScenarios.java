@@ -6,7 +6,9 @@ import static peerbench.Results.put;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 
 /** The scenarios of the {@link Links} measurement on one cluster. The benchmark's README describes each of them. */
@@ -94,6 +96,7 @@ final class LinkScenarios {
         }
         network.shape(rttMillis, linkMegabits());
         long term = cluster.term();
+        long connects = connects();
         switch (kind(name)) {
             case "share" -> share(rttMillis, row);
             case "latency" -> latency(rttMillis, row);
@@ -118,6 +121,21 @@ final class LinkScenarios {
         }
         costOfAll(0);
         row.put("elections", Long.toString(cluster.term() - term));
+        row.put("connects", Long.toString(connects() - connects));
+    }
+
+    /** Returns how many TCP connections the replicas have dialled so far. The kernel counts them per namespace. */
+    private long connects() throws IOException {
+        long connects = 0;
+        for (Proc replica : cluster.replicas) {
+            List<List<String>> table =
+                    Files.readAllLines(Path.of("/proc/" + replica.process.pid() + "/net/snmp")).stream()
+                            .filter(line -> line.startsWith("Tcp:"))
+                            .map(line -> List.of(line.split(" ", -1)))
+                            .toList();
+            connects += Long.parseLong(table.get(1).get(table.get(0).indexOf("ActiveOpens")));
+        }
+        return connects;
     }
 
     /** Keeps twice as many bytes outstanding as the link carries in a round trip. */
