@@ -307,6 +307,7 @@ public final class Operator implements AutoCloseable {
      * @return the id of the new leader
      * @throws IOException if the thread is interrupted
      * @throws PaxosException.NotExecuted if the cluster reports that leadership was not transferred
+     * @throws PaxosException.OutcomeUnknown if a member reports that after another one has failed to respond
      * @throws PaxosException.Unavailable if the intended new leader does not respond, or if no member responds
      */
     public int transferLeadership(List<String> members, int node) throws IOException {
@@ -324,6 +325,7 @@ public final class Operator implements AutoCloseable {
             }
         }
         StringBuilder failures = new StringBuilder(ClusterProbe.failures(survey));
+        boolean isUnconfirmed = false; // whether a member may have begun the transfer without responding
         for (ClusterSurvey.Entry member : survey.responding()) {
             try {
                 AdminResponse response = Waits.await(
@@ -337,10 +339,18 @@ public final class Operator implements AutoCloseable {
                             .reachedAt();
                     return Waits.await(probe.requests().pin(address, leader));
                 } else if (response.status() != Status.OVERLOADED) {
-                    throw new PaxosException.NotExecuted(AdminClient.reason(response));
+                    String reason = AdminClient.reason(response);
+                    throw isUnconfirmed
+                            ? new PaxosException.OutcomeUnknown(reason
+                                    + ". However, another member was asked first, and may have transferred leadership:"
+                                    + failures)
+                            : new PaxosException.NotExecuted(reason);
                 }
-                throw AdminClient.refusal(member.reachedAt(), response);
+                failures.append("\n  ")
+                        .append(AdminClient.refusal(member.reachedAt(), response)
+                                .getMessage());
             } catch (PaxosException.Unavailable e) {
+                isUnconfirmed = true;
                 failures.append("\n  ").append(e.getMessage());
             }
         }

@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
@@ -129,6 +130,20 @@ class OperatorFailoverTest {
                 ? response
                 : request;
         return broken;
+    }
+
+    @Test
+    void a_refusal_says_nothing_about_a_transfer_that_another_member_has_not_confirmed() {
+        AdminResponse refusal = new AdminResponse(1, Status.QUERY_FAILED, "refused");
+        AtomicBoolean isFirst = new AtomicBoolean(true);
+        // The first member's response is unusable, because it responds to another request.
+        fault = (address, request) -> request.task() != Task.TRANSFER_LEADERSHIP
+                ? request
+                : isFirst.getAndSet(false) ? new ClientMessage.Describe(1) : refusal;
+
+        assertThatThrownBy(() -> operator.transferLeadership(seed, 0))
+                .isInstanceOf(PaxosException.OutcomeUnknown.class);
+        assertThatThrownBy(() -> operator.transferLeadership(seed, 0)).isInstanceOf(PaxosException.NotExecuted.class);
     }
 
     @Test
