@@ -47,7 +47,8 @@ public interface MembershipChange {
     /**
      * Cancels the change, unless it has already been proposed. The future fails with {@link PaxosException.NotExecuted}
      * once the leader confirms the cancellation, or with {@link PaxosException.OutcomeUnknown} if no leader confirms
-     * the cancellation within 5 s. Cancelling a proposed change has no effect.
+     * the cancellation within 5 s. The outcome is also unknown if the leader's term, or the connection to the leader,
+     * has ended since the change was requested. Cancelling a proposed change has no effect.
      */
     void cancel();
 }

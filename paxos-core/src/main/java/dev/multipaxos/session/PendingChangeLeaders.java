@@ -10,6 +10,9 @@ import java.util.stream.Collectors;
  * phase 1 and complete it. A change that the caller has withdrawn may therefore still take effect until each tracked
  * leader has confirmed the withdrawal.
  *
+ * <p>A confirmation counts only on the connection and in the term in which the leader was asked. A leader sends its
+ * proposal before its own vote is durable, so after a restart it may not know of a proposal that another member holds.
+ *
  * <p>Not thread-safe.
  */
 public final class PendingChangeLeaders {
@@ -28,6 +31,9 @@ public final class PendingChangeLeaders {
 
     private final long change;
     private final Set<Integer> leaders = new TreeSet<>();
+    /** The subset of {@link #leaders} that was asked on an earlier connection or in an earlier term. */
+    private final Set<Integer> unconfirmable = new TreeSet<>();
+
     private boolean withdrawn;
     private boolean cancelled;
     private long cancelledNanos; // The time at which the cancellation was first seen.
@@ -48,7 +54,21 @@ public final class PendingChangeLeaders {
 
     /** Records that a leader reported that it is not proposing the change and never will. */
     public void refused(int node) {
-        leaders.remove(node);
+        if (!unconfirmable.contains(node)) {
+            leaders.remove(node);
+        }
+    }
+
+    /** Records that the connection to a node has ended, so that its next response may come from another process. */
+    public void onDisconnected(int node) {
+        if (leaders.contains(node)) {
+            unconfirmable.add(node);
+        }
+    }
+
+    /** Records that the terms in which the change was requested so far may have ended. */
+    public void onTermEnded() {
+        unconfirmable.addAll(leaders);
     }
 
     /** {@return whether no leader is left that could propose the change} */

@@ -115,6 +115,21 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
         }
     }
 
+    /** Handles the loss of the connection to a node. */
+    public void onDisconnected(int node) {
+        leaders.onDisconnected(node);
+    }
+
+    /** Handles a change of the leader's ballot. */
+    public void onTermEnded() {
+        leaders.onTermEnded();
+    }
+
+    /** {@return whether a leader may have proposed the change, or may still do so} */
+    public boolean mayTakeEffect() {
+        return proposed || !leaders.areNone();
+    }
+
     /** Handles a leader's progress report. */
     public void onLeaderProgress(int leader, ChangeStatus report) {
         if (report.refused()) {

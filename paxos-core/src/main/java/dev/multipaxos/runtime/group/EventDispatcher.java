@@ -214,6 +214,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
             parts.listener().peerConnected(peer.node());
         } else {
             parts.network().onDisconnected(peer.node());
+            parts.changes().onDisconnected(peer.node());
             parts.listener().peerDisconnected(peer.node());
         }
     }

@@ -18,6 +18,7 @@ import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.leadership.PeerDiskStatus;
 import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.Driver;
+import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.PeerNetwork;
@@ -107,6 +108,7 @@ public final class MemberChanges implements MembershipHandler, Deadlines.Task {
     /** Checks the progress of the local requests and repeats them. */
     @Override
     public void onDeadline(long nowNanos) {
+        forgetEarlierTerms();
         boolean isRepeatDue = nowNanos - lastSentNanos >= REPEAT_NANOS;
         lastSentNanos = isRepeatDue ? nowNanos : lastSentNanos;
         Register register = replica.register();
@@ -126,7 +128,6 @@ public final class MemberChanges implements MembershipHandler, Deadlines.Task {
                 all.remove();
             }
         }
-        forgetEarlierTerms();
         if (leadership.isLeading()) {
             forget(nowNanos);
         } else {
@@ -159,6 +160,7 @@ public final class MemberChanges implements MembershipHandler, Deadlines.Task {
 
     /** Handles the leader's response. */
     public void onProgress(int leader, ChangeStatus progress) {
+        forgetEarlierTerms();
         for (ChangeCall call : calls) {
             if (call.id() == progress.change()) {
                 call.onLeaderProgress(leader, progress);
@@ -166,8 +168,13 @@ public final class MemberChanges implements MembershipHandler, Deadlines.Task {
         }
     }
 
-    public void failAll(RuntimeException why) {
-        calls.forEach(call -> call.fail(why));
+    /** Handles the loss of the connection to a node. */
+    public void onDisconnected(int node) {
+        calls.forEach(call -> call.onDisconnected(node));
+    }
+
+    public void failAll(StopReason stopReason) {
+        calls.forEach(call -> call.fail(stopReason.exception(call.mayTakeEffect())));
         calls.clear();
     }
 
@@ -199,6 +206,7 @@ public final class MemberChanges implements MembershipHandler, Deadlines.Task {
         if (!wantedIn.equals(leadership.ballot())) {
             wantedIn = leadership.ballot();
             wanted.clear();
+            calls.forEach(ChangeCall::onTermEnded);
         }
     }
 
@@ -247,7 +255,7 @@ public final class MemberChanges implements MembershipHandler, Deadlines.Task {
             parts.driver().handle(new Input.Change(null));
         }
         wanted.remove(changeRequest.change());
-        // A refusal tells the caller that this node has not proposed the change, in this term or in an earlier one.
+        // A refusal tells the caller that this process has not proposed the change, in this term or an earlier one.
         return replica.isRecovered()
                 ? new ChangeStatus(changeRequest.change(), 0, 0, problem, true)
                 : waiting(changeRequest, 0, 0, "the slots of earlier leader terms are not chosen yet");

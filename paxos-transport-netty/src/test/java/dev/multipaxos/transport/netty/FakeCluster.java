@@ -108,13 +108,18 @@ public final class FakeCluster implements AutoCloseable {
     }
 
     /** Makes a member the leader. All members announce this to their clients. */
-    synchronized void announce(int id) {
+    public synchronized void announce(int id) {
         leader = id;
         for (Member member : members.values()) {
             for (long connection : member.connections) {
                 member.send(connection, member.notLeader(0));
             }
         }
+    }
+
+    /** Closes the connections of a member's clients, as a restart does. */
+    public synchronized void disconnectClients(int id) {
+        List.copyOf(member(id).connections).forEach(member(id).transport::closeClient);
     }
 
     /** Applies a membership change. All members notify their clients. */

@@ -59,11 +59,14 @@ public final class ClientChange extends MembersCall<Set<Integer>> implements Mem
 
     @Override
     @Nullable
-    ClientMessage nextRequest(int member) {
+    ClientMessage nextRequest(int member, boolean leads) {
         if (progress.stage() == Stage.SETTLED) {
             return new ClientMessage.Describe(id); // fetch the resulting membership
         } else if (base < 0) {
             return null;
+        } else if (!leads) {
+            // A follower's rejection would prove nothing, because it looks like the notification of a deposed leader.
+            return new ClientMessage.Describe(id);
         }
         leaders.onRequestSent(member);
         return new ClientMessage.ChangeMembers(new ChangeRequest(
@@ -110,8 +113,13 @@ public final class ClientChange extends MembersCall<Set<Integer>> implements Mem
     }
 
     @Override
-    void refused(int member) {
-        leaders.refused(member);
+    boolean seeksLeader(long description) {
+        return description == id && progress.stage() != Stage.SETTLED;
+    }
+
+    @Override
+    void onLeaderLost() {
+        leaders.onTermEnded();
     }
 
     @Override

@@ -27,7 +27,7 @@ public final class ListCall extends MembersCall<MemberList> {
     }
 
     @Override
-    ClientMessage nextRequest(int member) {
+    ClientMessage nextRequest(int member, boolean leads) {
         return new ClientMessage.Describe(id);
     }
 

@@ -18,7 +18,12 @@ public abstract class MembersCall<T> extends PendingCall<T> {
     }
 
     /** {@return the request to send to the member now, or null if there is none} */
-    abstract @Nullable ClientMessage nextRequest(int member);
+    abstract @Nullable ClientMessage nextRequest(int member, boolean leads);
+
+    /** {@return whether this call needs the leader, and has asked for the description with this id to find it} */
+    boolean seeksLeader(long description) {
+        return false;
+    }
 
     /** Handles a member's description of the membership. */
     abstract void read(ClientMessage.Description report);
@@ -26,8 +31,8 @@ public abstract class MembersCall<T> extends PendingCall<T> {
     /** Handles a leader's progress report for a change. */
     void onProgress(int leader, ChangeStatus report) {}
 
-    /** Handles a rejection by a member that is not the leader and therefore cannot change the membership. */
-    void refused(int member) {}
+    /** Handles the end of the connection, or of the connected member's term. */
+    void onLeaderLost() {}
 
     /** Records why a member cannot serve this call. */
     void recordWaitReason(int node, String why) {}

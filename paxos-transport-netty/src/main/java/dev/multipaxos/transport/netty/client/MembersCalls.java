@@ -28,6 +28,8 @@ public final class MembersCalls {
     private long silentSinceNanos;
     /** The latest description from the connected member. */
     private ClientMessage.@Nullable Description known;
+    /** Whether the connected member has last named itself as the leader. */
+    private boolean leads;
 
     public MembersCalls(ServerLink link) {
         this.link = link;
@@ -54,6 +56,8 @@ public final class MembersCalls {
 
     public void onDisconnected() {
         known = null;
+        leads = false;
+        open.forEach(MembersCall::onLeaderLost);
         silentSinceNanos = 0;
     }
 
@@ -71,7 +75,7 @@ public final class MembersCalls {
                                 + " it");
                 continue;
             }
-            ClientMessage request = call.nextRequest(link.node());
+            ClientMessage request = call.nextRequest(link.node(), leads);
             if (request != null && link.offer(request)) {
                 sentNanos = now;
                 silentSinceNanos = silentSinceNanos == 0 ? now : silentSinceNanos;
@@ -85,9 +89,19 @@ public final class MembersCalls {
     }
 
     public void onDescription(ClientMessage.Description report) {
+        boolean led = leads;
+        leads = report.leader() == link.node();
+        if (leads && !led) {
+            sentNanos = link.nanoTime() - RESEND_NANOS;
+        }
         known = report;
         silentSinceNanos = 0;
         read(report);
+    }
+
+    /** {@return whether a description tells a pending change that it must go to another member} */
+    public boolean isRedirect(ClientMessage.Description report) {
+        return report.leader() != link.node() && open.stream().anyMatch(call -> call.seeksLeader(report.id()));
     }
 
     private void read(ClientMessage.Description report) {
@@ -100,11 +114,12 @@ public final class MembersCalls {
         forEach(call -> call.onProgress(link.node(), report));
     }
 
-    /** Handles a report that the connected member is not the leader. */
+    /** Handles a report that the connected member is not the leader, or that the leader has changed. */
     public void onNotLeader(int leader) {
+        leads = leader == link.node();
         silentSinceNanos = 0;
         forEach(call -> {
-            call.refused(link.node());
+            call.onLeaderLost();
             call.recordWaitReason(
                     leader, leader == 0 ? "there is no leader" : "the leader, node " + leader + ", is unreachable");
         });

@@ -27,6 +27,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests membership changes from a client, against members with scripted responses. */
 @Timeout(90)
@@ -149,6 +151,54 @@ class ClientChangeTest extends LeakChecked {
             assertThat(failure(client.members().add(4)))
                     .isInstanceOf(PaxosException.NotExecuted.class)
                     .hasMessageContaining("already a member");
+        }
+    }
+
+    private static ChangeStatus refusal(ChangeRequest changeRequest) {
+        return new ChangeStatus(changeRequest.change(), 0, 0, "refused", true);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"restarted", "deposed", "elected again"})
+    void the_outcome_of_a_cancelled_change_is_unknown_once_the_connection_or_term_has_ended(String event)
+            throws Exception {
+        cluster.changeHandler = changeRequest -> changeRequest.withdrawn() ? refusal(changeRequest) : null;
+        try (PaxosClient<String, String> client = client(1)) {
+            MembershipChange change = client.members().add(4);
+            cluster.await("the request", () -> !cluster.changeRequests.isEmpty());
+
+            switch (event) {
+                case "restarted" -> cluster.disconnectClients(1);
+                case "deposed" -> cluster.announce(2);
+                default -> cluster.announce(1);
+            }
+            change.cancel();
+
+            assertThat(failure(change))
+                    .isInstanceOf(PaxosException.OutcomeUnknown.class)
+                    .hasMessageContaining("withId(" + change.id() + "L)");
+        }
+    }
+
+    @Test
+    void a_refused_change_is_not_executed_although_the_client_began_at_a_follower() throws Exception {
+        cluster.lead(2);
+        cluster.changeHandler = ClientChangeTest::refusal;
+        try (PaxosClient<String, String> client = client(1)) {
+            assertThat(failure(client.members().add(4))).isInstanceOf(PaxosException.NotExecuted.class);
+        }
+    }
+
+    @Test
+    void a_change_that_is_cancelled_before_any_member_leads_is_not_executed() throws Exception {
+        cluster.lead(0);
+        try (PaxosClient<String, String> client = client(1)) {
+            MembershipChange change = client.members().add(4);
+            cluster.await("the reason", () -> change.progress().why().equals("there is no leader"));
+
+            change.cancel();
+
+            assertThat(failure(change)).isInstanceOf(PaxosException.NotExecuted.class);
         }
     }
 

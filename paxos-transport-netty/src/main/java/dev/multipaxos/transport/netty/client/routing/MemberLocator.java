@@ -291,7 +291,9 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
                 Map<Integer, HostPort> addresses = learn(members.addresses());
                 calls.onProbed(members.leader() == leader.node());
                 membershipCalls.onDescription(members);
-                if (members.stale() && members.id() != 0 && !membershipCalls.isEmpty()) {
+                if (membershipCalls.isRedirect(members)) {
+                    onNotLeader(new ClientMessage.NotLeader(0, members.leader(), members.addresses()));
+                } else if (members.stale() && members.id() != 0 && !membershipCalls.isEmpty()) {
                     leaveStale(members, addresses.get(members.leader()));
                 }
             }
