@@ -14,7 +14,11 @@
   <description>TCP between Multipaxos nodes, and the client for processes that are no members</description>
 
   <properties>
-    <test.reads>--add-reads dev.multipaxos.transport.netty=ch.qos.logback.classic,ch.qos.logback.core</test.reads>
+    <test.reads>--add-reads dev.multipaxos.transport.netty=ch.qos.logback.classic,ch.qos.logback.core
+      --add-exports dev.multipaxos/dev.multipaxos.runtime.config=dev.multipaxos.transport.netty
+      --add-exports dev.multipaxos/dev.multipaxos.runtime.group=dev.multipaxos.transport.netty
+      --add-exports dev.multipaxos/dev.multipaxos.runtime.loop=dev.multipaxos.transport.netty
+      --add-exports dev.multipaxos/dev.multipaxos.runtime.node=dev.multipaxos.transport.netty</test.reads>
     <!-- The JDK's cryptography is slow without the optimizing compiler. The thresholds limit that compiler to the hottest code. -->
     <test.jvm>${test.optimized} -XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=10000 -XX:Tier4CompileThreshold=100000</test.jvm>
   </properties>
@@ -93,6 +97,19 @@
 
   <build>
     <plugins>
+      <plugin>
+        <!-- Some tests run a node without threads, from packages that are not exported to this module. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <useModulePath>false</useModulePath>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>

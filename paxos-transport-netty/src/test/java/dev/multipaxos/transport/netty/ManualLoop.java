@@ -45,6 +45,11 @@ public final class ManualLoop extends AbstractEventExecutor implements EventLoop
         return tasks.stream().filter(task -> !task.isCancelled()).count();
     }
 
+    /** Advances the clock without running any task, like a pause of the process. */
+    public void pauseFor(Duration time) {
+        elapsedNanos += time.toNanos();
+    }
+
     public void runFor(Duration time) {
         run(() -> false, time);
     }
@@ -69,7 +74,7 @@ public final class ManualLoop extends AbstractEventExecutor implements EventLoop
                 return false;
             }
             Task task = tasks.remove();
-            elapsedNanos = task.dueNanos;
+            elapsedNanos = Math.max(elapsedNanos, task.dueNanos);
             task.run();
         }
         return true;

@@ -153,11 +153,9 @@ final class LeakCheckExclusions {
             runtime.snapshot.SnapshotSender lastServed
             transport.netty.server.InboundConnections lastClient open peers
             transport.netty.connection.Connection silentIntervals waitingProgress
-            transport.netty.server.InboundConnections activities
             transport.netty.server.MemberAddresses addresses
             transport.netty.io.EventLoops dialled
             transport.netty.io.Resolver connected
-            transport.netty.server.PeerActivity reads
             transport.netty.server.SilenceDetector *
             transport.netty.NettyTransport peers
             transport.netty.client.ServerLink cluster node

@@ -54,6 +54,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     private String remote = "?";
     private boolean admitted;
     private boolean closing;
+    private boolean hasHandshakeTimedOut;
     private boolean delivered;
     private @Nullable ScheduledFuture<?> deadline;
     private @Nullable ScheduledFuture<?> intervals;
@@ -244,6 +245,11 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
         return silentIntervals >= SILENT_INTERVALS_MAX;
     }
 
+    /** {@return whether this side has closed the connection because the handshake took too long} */
+    protected final boolean hasHandshakeTimedOut() {
+        return hasHandshakeTimedOut;
+    }
+
     /** Starts pinging the peer periodically. */
     public final void ping() {
         sendsPings = true;
@@ -317,6 +323,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
         deadline = context.executor()
                 .schedule(
                         () -> {
+                            hasHandshakeTimedOut = true;
                             logWarning(remote + " was not admitted within " + handshakeDeadline.toMillis()
                                     + " ms; closed");
                             closeNow(context.channel());

@@ -2,6 +2,7 @@ package dev.multipaxos.transport.netty.io;
 
 import dev.multipaxos.bytes.Bytes;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.AbstractChannel;
 import io.netty.channel.ChannelConfig;
@@ -15,6 +16,7 @@ import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +38,7 @@ public final class MemorySocket extends AbstractChannel {
     };
     private SocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
     private @Nullable Remote remote;
+    private @Nullable Consumer<byte[]> pipe;
     private boolean open = true;
     private boolean stalled;
 
@@ -58,6 +61,18 @@ public final class MemorySocket extends AbstractChannel {
         });
     }
 
+    /** Passes all written bytes, including pings, to the given consumer instead of the {@link Remote}. */
+    public void pipeTo(Consumer<byte[]> consumer) {
+        pipe = consumer;
+    }
+
+    /** Reads bytes at once. They need not end at the end of a frame. */
+    public void receive(Bytes data) {
+        if (open) {
+            pipeline().fireChannelRead(Unpooled.wrappedBuffer(data.toArray())).fireChannelReadComplete();
+        }
+    }
+
     /** The remote end closes the connection. */
     public void reset() {
         network.afterLatency(this::close);
@@ -71,6 +86,10 @@ public final class MemorySocket extends AbstractChannel {
     @Override
     protected void doWrite(ChannelOutboundBuffer out) {
         while (!stalled && out.current() instanceof ByteBuf frames) {
+            if (pipe != null) {
+                pipe.accept(ByteBufUtil.getBytes(frames));
+                frames.skipBytes(frames.readableBytes());
+            }
             while (frames.isReadable()) {
                 byte[] body = new byte[frames.readInt() - Frame.OVERHEAD_BYTES];
                 byte kind = frames.skipBytes(Integer.BYTES).readByte();

@@ -38,8 +38,6 @@ class PeerConnectionsTest implements Transport.Receiver {
     private final List<String> arrived = new ArrayList<>();
     private Bytes announcement = PROGRESS;
     private boolean admitsLongFrames = true;
-    private boolean isPeerAlive = true;
-    private int activity;
     private int handshakes;
     private int losses;
     private int silences;
@@ -49,7 +47,6 @@ class PeerConnectionsTest implements Transport.Receiver {
             PEER,
             MemoryNetwork.address(PEER),
             1 << 20,
-            () -> isPeerAlive ? ++activity : activity,
             () -> {});
 
     @AfterEach
@@ -127,7 +124,7 @@ class PeerConnectionsTest implements Transport.Receiver {
 
     @ParameterizedTest
     @ValueSource(ints = {SHORT, LONG})
-    void a_silent_connection_to_a_live_peer_is_replaced_within_about_a_second(int length) {
+    void a_silent_connection_is_replaced_within_about_a_second(int length) {
         MemorySocket silent = silence(length);
         int before = handshakes;
 
@@ -150,11 +147,12 @@ class PeerConnectionsTest implements Transport.Receiver {
     }
 
     @Test
-    void the_connection_to_a_paused_peer_stays_open() {
-        isPeerAlive = false;
+    void a_pause_of_the_local_process_counts_as_one_check() {
         MemorySocket waiting = silence(SHORT);
+        loop.runFor(SilenceDetector.CHECK_INTERVAL);
 
-        loop.runFor(ofSeconds(9));
+        loop.pauseFor(ofSeconds(9));
+        loop.runFor(ofMillis(100));
 
         assertThat(waiting.isOpen()).isTrue();
     }

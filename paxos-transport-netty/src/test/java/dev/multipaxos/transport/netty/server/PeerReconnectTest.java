@@ -69,7 +69,7 @@ class PeerReconnectTest implements Transport.Receiver {
 
     private Peer start(NettyOptions options) {
         var shared = new PeerLink.Shared(options, network.loops, new Resolver("unused"), this, null);
-        Peer peer = new Peer(shared, PEER, MemoryNetwork.address(PEER), 16 << 10, () -> 0, () -> {});
+        Peer peer = new Peer(shared, PEER, MemoryNetwork.address(PEER), 16 << 10, () -> {});
         peers.add(peer);
         peer.start();
         return peer;

@@ -71,7 +71,7 @@ class SlowNamesTest {
             int port = HostPort.parse(other.address()).port();
             HostPort name = new HostPort("member.test", port);
             var shared = new PeerLink.Shared(NettyOptions.defaults(), loops, resolver, own, null);
-            Peer peer = new Peer(shared, 2, name, 1 << 20, () -> 0, () -> {});
+            Peer peer = new Peer(shared, 2, name, 1 << 20, () -> {});
             peer.start();
             own.await("the connection", () -> own.happened("connected", 2));
             hanging.add(name.host());
