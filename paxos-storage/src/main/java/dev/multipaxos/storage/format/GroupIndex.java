@@ -1,5 +1,6 @@
 package dev.multipaxos.storage.format;
 
+import dev.multipaxos.spi.DurableStorage.GroupTrim;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -111,6 +112,9 @@ final class GroupIndex {
 
     /** {@return the number of the first segment with a record that is still needed, or {@code none}} */
     int firstNeeded(TrimPoint point, int none) {
+        if (point.upTo() == GroupTrim.GONE) { // No later trim would cover corruption that is attributed to the group.
+            return none;
+        }
         for (int i = lowerBound(segment, segments, firstUncopied); i < segments; i++) {
             if (highestSlot[i] > point.upTo() || slotlessEnd[i] > point.restatedFrom()) {
                 return segment[i];

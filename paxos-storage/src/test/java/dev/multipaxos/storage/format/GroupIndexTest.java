@@ -2,6 +2,7 @@ package dev.multipaxos.storage.format;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.spi.DurableStorage.GroupTrim;
 import org.junit.jupiter.api.Test;
 
 /** Tests the index that locates the slots of one group. */
@@ -46,5 +47,15 @@ class GroupIndexTest {
         assertThat(index.count).isEqualTo(8);
         assertThat(index.slotFrom[0]).isEqualTo(1_000);
         assertThat(index.slotTo[7]).isEqualTo(50_000);
+    }
+
+    /** Corruption may be attributed to a group up to a position after the group's deletion. */
+    @Test
+    void a_deleted_group_needs_no_segment() {
+        GroupIndex index = new GroupIndex();
+        index.hold(1, 0, 0, 5_000);
+
+        assertThat(index.firstNeeded(new TrimPoint(7, 4_000), 9)).isOne();
+        assertThat(index.firstNeeded(new TrimPoint(GroupTrim.GONE, 4_000), 9)).isEqualTo(9);
     }
 }
