@@ -78,7 +78,8 @@ module dev.multipaxos {
     exports dev.multipaxos.runtime.snapshot to
             dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.status to
-            dev.multipaxos.live;
+            dev.multipaxos.live,
+            dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.store to
             dev.multipaxos.testkit;
     exports dev.multipaxos.wire to

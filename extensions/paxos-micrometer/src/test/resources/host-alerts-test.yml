@@ -120,6 +120,15 @@ tests:
         exp_samples:
           - {labels: '{alertname="PaxosProblem"}', value: 1}
 
+  # An incomplete storage or transport is permanent, and raises no alert.
+  - interval: 1m
+    input_series:
+      - {series: 'paxos_problem{job="j", member="1", group="hosts", reason="spi_incomplete"}', values: '1x10'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: []
+
   # A missing key raises one alert, although a host reports it in two metrics.
   - interval: 1m
     input_series:

@@ -1,15 +1,25 @@
 package dev.multipaxos;
 
 import dev.multipaxos.HostStatus.AffectedGroups;
+import dev.multipaxos.HostStatus.ReplicaSet;
 import dev.multipaxos.NodeHealth.Problem;
 import dev.multipaxos.NodeHealth.Reason;
+import dev.multipaxos.runtime.host.monitor.GroupSurvey;
 import dev.multipaxos.wire.PeerText;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Derives the problems that only a host can have. All groups with the same kind of problem share one entry. */
 final class HostDiagnosis {
+
+    private static final Set<Reason> OUT_OF_SERVICE = Set.of(
+            Reason.GROUPS_STOPPED,
+            Reason.GROUPS_LEADERLESS,
+            Reason.GROUPS_HANGING,
+            Reason.GROUPS_LAGGING,
+            Reason.GROUPS_REBUILDING);
 
     private HostDiagnosis() {}
 
@@ -25,11 +35,12 @@ final class HostDiagnosis {
                     "hosts " + host.unreachable() + " are unreachable",
                     "Start those hosts or check the network. Retire a host that is permanently lost"));
         }
-        if (host.catalogLeader() != 0 && host.groups() > 0 && outOfService(host) >= host.groups()) {
+        if ((host.catalogLeader() != 0 || knowsGroupLeader(host)) && servesNone(host)) {
             problems.add(new Problem(
                     Reason.NO_GROUP_SERVES,
                     "none of the host's groups can serve requests",
-                    "The host's other problems give the cause"));
+                    "The host's other problems give the cause"
+                            + (host.moving() > 0 ? ", unless its groups are still moving here" : "")));
         }
         host.affected().forEach(groups -> problems.add(problem(host, groups)));
         if (!host.placementProblems().isEmpty()) {
@@ -41,20 +52,19 @@ final class HostDiagnosis {
         return problems;
     }
 
-    /**
-     * Returns a lower bound on the number of groups that are stopped, leaderless or stalled. A group can be both
-     * leaderless and stalled, so only the larger of those two counts is added to the stopped groups.
-     */
-    private static int outOfService(HostStatus host) {
-        return count(host, Reason.GROUPS_STOPPED)
-                + Math.max(count(host, Reason.GROUPS_LEADERLESS), count(host, Reason.GROUPS_HANGING));
+    /** {@return whether the host can commit through the leader of at least one group} */
+    static boolean knowsGroupLeader(HostStatus host) {
+        return host.groups() > host.leaderless() + host.opening() + host.stopped();
     }
 
-    private static int count(HostStatus host, Reason reason) {
-        return host.affected().stream()
-                .filter(groups -> groups.reason() == reason)
-                .mapToInt(AffectedGroups::count)
-                .sum();
+    /**
+     * An election or a brief lag also makes a replica unavailable, so one of the groups must have a lasting problem.
+     */
+    private static boolean servesNone(HostStatus host) {
+        boolean hasLastingProblem = host.leaderlessFor().toSeconds() >= GroupSurvey.STALL_SECONDS
+                || host.affected().stream().anyMatch(groups -> OUT_OF_SERVICE.contains(groups.reason()));
+        return hasLastingProblem
+                && host.replicaSets().stream().mapToInt(ReplicaSet::unavailable).sum() >= host.groups();
     }
 
     private static Problem problem(HostStatus status, AffectedGroups groups) {
@@ -114,6 +124,7 @@ final class HostDiagnosis {
                         "stuck in a move",
                         "Start the destination host, or cancel the move. A move also needs a majority of the group and of the catalog");
             case CURSOR_LAGGING -> problem(groups, "far ahead of a cursor", WorkDiagnosis.CURSOR_ADVICE);
+            case REPLICAS_DIFFER -> problem(groups, "different on other hosts", Diagnosis.DIVERGENCE_ADVICE);
             default -> problem(groups, "affected", "See the log of the host");
         };
     }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param opening the number of groups that are not running yet
  * @param stopped the number of groups that have stopped
  * @param moving the number of groups that are moving between hosts
- * @param leaderless the number of running groups without a known leader
+ * @param leaderless the number of running groups without a known leader through which this host can commit
  * @param leaderlessFor the longest time for which any currently leaderless group has been without a known leader
  * @param hanging the names of the stalled groups, whose state machines have occupied a thread for a second or more
  * @param pendingCalls the number of pending requests, for all groups together
@@ -97,7 +97,7 @@ public record HostStatus(
      * @param hosts the ids of the hosts, in ascending order; for a moving group, the hosts before and after the move
      * @param groups the number of groups
      * @param unavailable the number of these groups whose replica on this host is not open, has stopped, has stalled,
-     *     knows no leader or is catching up
+     *     cannot commit, is catching up or is outvoted
      * @param moving the number of these groups that are moving
      */
     public record ReplicaSet(List<Integer> hosts, int groups, int unavailable, int moving) {

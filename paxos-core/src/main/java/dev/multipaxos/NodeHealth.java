@@ -22,8 +22,9 @@ public final class NodeHealth {
          */
         AWAITS_FOUNDERS(true),
         /**
-         * The node knows no leader. A host has this problem if it knows neither the leader of the catalog (the group
-         * that lists all other groups) nor the leader of any other group.
+         * The node knows no leader, or {@linkplain NodeStatus.Log#commitObstacle cannot commit} through its leader. A
+         * host has this problem if that applies to the catalog (the group that lists all other groups) and to all
+         * other groups.
          */
         NO_LEADER(true),
         /** The disk is full, so the node accepts no commands. */
@@ -60,7 +61,7 @@ public final class NodeHealth {
         OLD_KEY_IN_USE(false),
         /** The host has restarted, and is still opening the groups that its journal contains. */
         GROUPS_OPENING(true),
-        /** The host has groups, but all of them have stopped, have stalled or have no leader. */
+        /** The host has groups, but each has stopped, has stalled, lags, is rebuilding or has no leader. */
         NO_GROUP_SERVES(true),
         /** The host knows no leader of the catalog. Groups keep serving, but cannot be created, moved or removed. */
         CATALOG_NO_LEADER(false),
@@ -68,7 +69,7 @@ public final class NodeHealth {
         HOSTS_UNREACHABLE(false),
         /** Some groups have stopped on this host because of a failure. */
         GROUPS_STOPPED(false),
-        /** For some groups, the host has not known a leader for five seconds. */
+        /** For some groups, the host has known no leader for five seconds, or cannot commit through it. */
         GROUPS_LEADERLESS(false),
         /** The state machines of some groups have stalled, or the groups have not opened within a minute. */
         GROUPS_HANGING(false),
@@ -130,7 +131,13 @@ public final class NodeHealth {
          * A custom storage or transport lacks an optional method that the member needs after a failure, for example to
          * be replaced. The problem names the methods, and {@code docs/guide/contracts.md} describes them.
          */
-        SPI_INCOMPLETE(false);
+        SPI_INCOMPLETE(false),
+        /** This replica differs from others, but keeps running: {@link NodeStatus.Log#divergence}. */
+        REPLICAS_DIFFER(false),
+        /**
+         * Quorums count zones, so that the loss of one member can stop a cluster that a majority would keep running.
+         */
+        UNSAFE_ZONES(false);
 
         private final boolean keepsFromWork;
 

@@ -61,8 +61,8 @@ public final class NodeStatus extends NodeStatusProperties {
         long waitingBytes();
 
         /**
-         * {@return how long the state machine has had commands waiting but has not finished any command; zero if no
-         * command is waiting}
+         * {@return how long the state machine has had work but has not finished any command; zero if it is idle} A
+         * query, a callback or a restore that occupies the state machine's thread counts as work.
          */
         Duration executing();
 
@@ -83,6 +83,27 @@ public final class NodeStatus extends NodeStatusProperties {
          * finished, the state machine lags and the node takes no snapshots.
          */
         boolean rebuilding();
+
+        /**
+         * {@return why the node cannot get commands chosen although it knows a leader; otherwise empty} The leader
+         * does not respond to this node or hangs, or too few members can vote. The wording may change.
+         */
+        default String commitObstacle() {
+            return "";
+        }
+
+        /**
+         * {@return how this replica differed from other members at its latest comparison with them; empty if it agreed
+         * with them, or with a majority} The wording may change.
+         */
+        default String divergence() {
+            return "";
+        }
+
+        /** {@return whether a majority agrees against this replica in its {@link #divergence}} */
+        default boolean isOutvoted() {
+            return false;
+        }
 
         /**
          * {@return the lag of each cursor of the change feed, sorted by name} {@link HostStatus#catalog} has up to 64
@@ -226,7 +247,7 @@ public final class NodeStatus extends NodeStatusProperties {
 
     /** The node's connections to other members. */
     public sealed interface Peers {
-        /** {@return the ids of the reachable members, in ascending order} */
+        /** {@return the ids of the members that are connected and respond, in ascending order} */
         List<Integer> connected();
 
         /**
@@ -400,6 +421,9 @@ public final class NodeStatus extends NodeStatusProperties {
                         from.lag,
                         from.logTime,
                         from.rebuilding,
+                        from.commitObstacle,
+                        from.divergence,
+                        from.outvoted,
                         from.cursors),
                 new SnapshotValues(from.snapshotSlot, from.snapshotTime, from.transfers),
                 new StorageValues(
@@ -532,6 +556,8 @@ public final class NodeStatus extends NodeStatusProperties {
                 .lag(log().lag())
                 .logTime(log().time())
                 .rebuilding(log().rebuilding())
+                .commitObstacle(log().commitObstacle())
+                .divergence(log().divergence(), log().isOutvoted())
                 .cursors(log().cursors())
                 .snapshotSlot(snapshot().slot())
                 .snapshotTime(snapshot().time())
@@ -744,6 +770,9 @@ public final class NodeStatus extends NodeStatusProperties {
             Duration lag,
             Instant time,
             boolean rebuilding,
+            String commitObstacle,
+            String divergence,
+            boolean isOutvoted,
             List<CursorStatus> cursors)
             implements Log {
         @Override
@@ -755,6 +784,8 @@ public final class NodeStatus extends NodeStatusProperties {
                     + (executing.toMillis() < SHOWN_MILLIS ? "" : ", executing for " + executing.toMillis() + " ms")
                     + (lag.toMillis() < SHOWN_MILLIS ? "" : ", " + lag.toMillis() + " ms behind")
                     + (rebuilding ? ", rebuilding" : "")
+                    + (commitObstacle.isEmpty() ? "" : ", cannot commit")
+                    + (divergence.isEmpty() ? "" : isOutvoted ? ", outvoted" : ", replicas differ")
                     + cursors.stream()
                             .map(one ->
                                     ", cursor " + PeerText.quoted(one.name()) + " " + one.lagSlots() + " slots behind")

@@ -33,6 +33,9 @@ public final class NodeStatusBuilder {
     Duration lag = Duration.ZERO;
     Instant logTime = Instant.EPOCH;
     boolean rebuilding;
+    String commitObstacle = "";
+    String divergence = "";
+    boolean outvoted;
     List<CursorStatus> cursors = List.of();
     long snapshotSlot;
 
@@ -177,6 +180,19 @@ public final class NodeStatusBuilder {
     /** Sets {@link NodeStatus.Log#rebuilding}. The default is false. */
     public NodeStatusBuilder rebuilding(boolean rebuilding) {
         this.rebuilding = rebuilding;
+        return this;
+    }
+
+    /** Sets {@link NodeStatus.Log#commitObstacle}. The default is empty. */
+    public NodeStatusBuilder commitObstacle(String commitObstacle) {
+        this.commitObstacle = Objects.requireNonNull(commitObstacle, "commitObstacle");
+        return this;
+    }
+
+    /** Sets {@link NodeStatus.Log#divergence} and {@link NodeStatus.Log#isOutvoted}. The default is no divergence. */
+    public NodeStatusBuilder divergence(String divergence, boolean outvoted) {
+        this.divergence = Objects.requireNonNull(divergence, "divergence");
+        this.outvoted = outvoted;
         return this;
     }
 

@@ -14,7 +14,8 @@ import java.util.stream.Collectors;
  * <p>Stopping a member is safe if four conditions hold. First, the remaining available members can both elect a leader
  * and choose values under the current quorum system. Second, at least one of those members has a state machine. Third,
  * no membership change is in progress. Fourth, no known problem would prevent the stopped member from restarting. A
- * member is available if it responds, is {@linkplain NodeHealth#isReady ready}, and does not lag behind the others.
+ * member is available if it responds, is {@linkplain NodeHealth#isReady ready}, does not lag behind the others, and
+ * is not {@linkplain NodeStatus.Log#isOutvoted outvoted}.
  *
  * <p>The result describes one moment and is not a lock. If two operators run the check at the same time, both can see
  * "safe" and each can then stop a different member.

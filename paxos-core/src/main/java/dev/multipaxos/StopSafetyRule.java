@@ -56,6 +56,9 @@ final class StopSafetyRule {
         if (!health.isReady()) {
             return health.problems().get(0).what();
         }
+        if (status.log().isOutvoted()) {
+            return "its state differs from that of the majority";
+        }
         if (lag > Diagnosis.LAG_MAX) {
             return "it is " + lag + " slots behind member " + furthest.node();
         }

@@ -127,9 +127,10 @@ class HostHealthTest {
         host.affected.add(new AffectedGroups(Reason.GROUPS_STOPPED, 900, List.of(), ""));
         host.affected.add(new AffectedGroups(Reason.GROUPS_HANGING, 1, List.of(), ""));
         host.affected.add(new AffectedGroups(Reason.GROUPS_LEADERLESS, 99, List.of(), ""));
+        host.sets = List.of(new ReplicaSet(FIRST, 1_000, 999, 0)); // One group is both stalled and leaderless.
         assertThat(host.status().health().isReady()).isTrue();
 
-        host.affected.set(2, new AffectedGroups(Reason.GROUPS_LEADERLESS, 100, List.of(), ""));
+        host.sets = List.of(new ReplicaSet(FIRST, 1_000, 1_000, 0));
         assertThat(host.reasons()).first().isEqualTo(Reason.NO_GROUP_SERVES);
         assertThat(host.status().health().isLive()).isTrue();
     }

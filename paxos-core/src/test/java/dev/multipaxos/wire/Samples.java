@@ -431,7 +431,13 @@ final class Samples {
     }
 
     ControlMessage.Probe probe() {
-        return new ControlMessage.Probe(anyLong(), random.nextInt(8) == 0, random.nextBoolean(), number());
+        List<Integer> voters = random.ints(random.nextInt(4), 1, 1_000).boxed().toList();
+        return new ControlMessage.Probe(
+                anyLong(),
+                random.nextInt(8) == 0,
+                random.nextBoolean(),
+                number(),
+                new ControlMessage.Probe.Votes(random.nextBoolean(), voters, List.of(1 + random.nextInt(1_000))));
     }
 
     ControlMessage.ResponsePending responsePending() {

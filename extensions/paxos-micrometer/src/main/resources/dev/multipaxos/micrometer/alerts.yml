@@ -28,7 +28,7 @@ groups:
           summary: "{{ $labels.job }}: member {{ $labels.member }} is not ready; see PaxosProblem or the member's log for the cause"
 
       - alert: PaxosProblem
-        expr: paxos_problem{reason!~"certificate_.*|key_missing|unencrypted_files|old_key_in_use|catalog_no_leader|(hosts|members)_unreachable|groups_(stopped|leaderless|hanging|under_replicated)|moves_stuck|store_.*"} == 1
+        expr: paxos_problem{reason!~"certificate_.*|key_missing|unencrypted_files|old_key_in_use|catalog_no_leader|(hosts|members)_unreachable|groups_(stopped|leaderless|hanging|under_replicated)|moves_stuck|store_.*|spi_incomplete"} == 1
         for: 1m
         labels:
           severity: warning

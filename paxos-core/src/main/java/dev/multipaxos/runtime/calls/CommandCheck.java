@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.runtime.calls.Permission.Denial;
+import dev.multipaxos.runtime.execution.ApplyStall;
 import dev.multipaxos.runtime.loop.BatchQueue;
 import dev.multipaxos.runtime.loop.Job;
 import dev.multipaxos.runtime.loop.LoopEvent;
@@ -89,6 +90,10 @@ public final class CommandCheck implements Job {
     private volatile boolean hasWaiting;
     private volatile boolean stopping;
 
+    private volatile boolean isRunning;
+    private volatile long progressNanos; // when a check last ended, or work last arrived while there was none
+    private boolean hasUnflushed; // owned by the event loop
+
     public CommandCheck(Mailbox<? extends CallEvents> mailbox, LongSupplier clock) {
         this.mailbox = mailbox;
         this.clock = clock;
@@ -99,11 +104,13 @@ public final class CommandCheck implements Job {
     /** Queues commands for validation. */
     void add(QueuedCommands entry, Checker checker) {
         entry.checkBy(checker);
+        hasUnflushed = true;
         queue.add(() -> waiting.add(entry));
     }
 
     /** Queues an authorization check, which passes the commands. {@code refusal} returns the denial, or null. */
     void authorize(Supplier<@Nullable Denial> refusal, Permitted receiver) {
+        hasUnflushed = true;
         queue.add(() -> {
             Denial why = refusal.get();
             report((leading, leader) -> receiver.onDecision(why, leading, leader));
@@ -112,7 +119,20 @@ public final class CommandCheck implements Job {
 
     /** Passes the queued checks to the validation thread. */
     public void flush() {
+        if (hasUnflushed && !isBusy()) {
+            progressNanos = clock.getAsLong();
+        }
+        hasUnflushed = false;
         queue.push();
+    }
+
+    private boolean isBusy() {
+        return hasWork() || isRunning;
+    }
+
+    /** {@return whether checks have made no progress for as long as a hung state machine} Any thread may call this. */
+    public boolean hangs(long nowNanos) {
+        return isBusy() && nowNanos - progressNanos >= ApplyStall.HANG_NANOS;
     }
 
     /** Stops the validation thread after it has finished the current check. Any thread may call this. */
@@ -137,6 +157,7 @@ public final class CommandCheck implements Job {
 
     /** Runs queued checks for about one turn, without waiting for more. */
     public void workOff() {
+        isRunning = true;
         for (Runnable task : queue.poll()) {
             if (!stopping) {
                 task.run();
@@ -156,6 +177,8 @@ public final class CommandCheck implements Job {
             nowNanos += tookNanos;
         }
         hasWaiting = !waiting.isEmpty();
+        progressNanos = nowNanos;
+        isRunning = false;
     }
 
     private void report(Result result) {

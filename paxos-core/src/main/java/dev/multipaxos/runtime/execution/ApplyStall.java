@@ -10,6 +10,9 @@ public final class ApplyStall {
     /** Within a slot, progress is reported at most this often. */
     public static final long RESOLUTION_NANOS = 50_000_000;
 
+    /** A state machine that makes no progress for this long hangs, because the apply thread must never block. */
+    public static final long HANG_NANOS = 5_000_000_000L;
+
     // Each slot number is written after its timestamp and read before it, so a reader never overestimates a stall.
     private volatile long queuedSlot;
     private volatile long waitingSinceNanos; // when a slot was last queued while no other was unfinished
@@ -26,11 +29,13 @@ public final class ApplyStall {
         queuedSlot = slot;
     }
 
-    void onRunning(long nowNanos) {
+    /** Reports that the state machine has got a thread. */
+    public void onRunning(long nowNanos) {
         runningSinceNanos = nowNanos | 1;
     }
 
-    void onIdle() {
+    /** Reports that the state machine has returned its thread. */
+    public void onIdle() {
         runningSinceNanos = 0;
     }
 

@@ -83,7 +83,8 @@ public final class DigestAccumulator {
 
     /** Ends the current interval at the given position. The next slot begins a new interval. */
     void end(StateMachine.Context last, HistoryDigest history) {
-        boolean hasResults = isComplete && commands > 0;
+        boolean hasResults =
+                isComplete && commands > 0 && !(machine instanceof Stateless); // A witness has only a history.
         if (last.slot() > 0) {
             ended.accept(new IntervalDigest(
                     from,

@@ -6,6 +6,7 @@ import dev.multipaxos.runtime.calls.Call;
 import dev.multipaxos.runtime.calls.ClientOutcomes;
 import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.clock.LeaseClock;
+import dev.multipaxos.runtime.execution.ApplyStall;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.loop.Deadlines;
@@ -356,9 +357,11 @@ public final class EventLoop {
         return lease.isHeld();
     }
 
-    /** {@return how long the state machine has had pending work without making progress} */
+    /** {@return how long the state machine has had work, which may be a query, without making progress} */
     Duration executing() {
-        return Duration.ofNanos(parts.apply().stall().waitingNanos(time.nanoTime()));
+        ApplyStall stall = parts.apply().stall();
+        long nowNanos = time.nanoTime();
+        return Duration.ofNanos(Math.max(stall.waitingNanos(nowNanos), stall.runningNanos(nowNanos)));
     }
 
     /** {@return how many frames of other members were refused} */

@@ -33,6 +33,7 @@ import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.calls.TransferLeadershipCall;
 import dev.multipaxos.runtime.calls.WatchCall;
 import dev.multipaxos.runtime.config.GroupConfig;
+import dev.multipaxos.runtime.divergence.Disagreement;
 import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.execution.VersionRequirement;
@@ -538,6 +539,30 @@ public final class GroupRuntime<C, R> {
                         && executed <= assembly.leadership().chosenAtElection());
     }
 
+    /** {@return the value of {@link NodeStatus.Log#commitObstacle}, given the member that leads or 0} */
+    public String commitObstacle(int leader) {
+        if (leader == 0) {
+            return "";
+        } else if (leader == node && assembly.check().hangs(time.nanoTime())) {
+            return "this member leads, but admit, a codec or the authorizer does not return on the thread paxos-"
+                    + (isHosted() ? "ID" : node) + "-check";
+        }
+        // The former members vote on the first slots after a membership change.
+        Register register = assembly.execution().members().now();
+        Configuration next = register.at(
+                assembly.apply().executedUpTo() + 1, settings.limits().alpha());
+        String obstacle = network().links().commitObstacle(groupId(), node, leader, next);
+        return obstacle.isEmpty() && !register.isSettled()
+                ? network().links().commitObstacle(groupId(), node, leader, register.members())
+                : obstacle;
+    }
+
+    /** {@return how this replica differs from those of the current members} */
+    public Disagreement disagreement() {
+        return assembly.divergenceDetector()
+                .disagreement(assembly.execution().members().now().members());
+    }
+
     /** Adds to what the storage and the transport cannot do, for the health. Calls must not overlap. */
     public void addPortGaps(List<String> gaps) {
         List<String> all = new ArrayList<>(portGaps);
@@ -564,6 +589,7 @@ public final class GroupRuntime<C, R> {
         }
         String missingMarker = why == null ? marker.missing(callbacks::execute) : "";
         boolean isStoreDamaged = why == null && storeFiles != null && storeFiles.pollDamaged();
+        Disagreement disagreement = disagreement();
         return status.node(settings.node())
                 .group(settings.group())
                 .role(why == null ? view.role() : Role.STOPPED)
@@ -581,6 +607,8 @@ public final class GroupRuntime<C, R> {
                 .damaged(
                         (why == null && assembly.snapshots().isDamaged()) || isStoreDamaged || !missingMarker.isEmpty())
                 .missingMarker(missingMarker)
+                .commitObstacle(why == null ? commitObstacle(view.leader()) : "")
+                .divergence(disagreement.text(), disagreement.isOutvoted())
                 .cursors(cursors())
                 .workProblems(workProblems == null ? List.of() : workProblems.describe())
                 .snapshotSlot(snapshot.slot())
@@ -599,7 +627,7 @@ public final class GroupRuntime<C, R> {
                 .memoryBytesMax(settings.limits().memoryBytes())
                 .sessions(assembly.execution().sessionCount())
                 .transfers(assembly.transfers().view())
-                .connected(List.copyOf(network().connected()))
+                .connected(network().reachable())
                 .roundTrips(why == null ? roundTrips() : Map.of())
                 .lags(slow.lags())
                 .slowdowns(slow.slowdowns())

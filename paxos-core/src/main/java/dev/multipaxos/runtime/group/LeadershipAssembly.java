@@ -62,6 +62,7 @@ final class LeadershipAssembly {
                         driver,
                         storage,
                         apply.applier,
+                        apply.check,
                         calls.batcher,
                         apply.proposals,
                         calls.clients,

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.group;
 
 import dev.multipaxos.core.Message;
+import dev.multipaxos.core.Quorums;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
 import dev.multipaxos.runtime.leadership.Leadership;
@@ -11,6 +12,7 @@ import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
 import dev.multipaxos.runtime.peer.Handshake;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.PeerGate;
+import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.runtime.snapshot.SnapshotShortcut;
 import dev.multipaxos.runtime.snapshot.SnapshotShortcut.Offer;
 import dev.multipaxos.runtime.startup.Participation;
@@ -260,7 +262,7 @@ final class PeerMessageDispatcher implements PeerFrames {
         if (!isAdmitted(envelope)) {
             return;
         } else if (controlMessage instanceof ControlMessage.Probe probe) {
-            parts.network().onProbe(from, probe, parts.storage().writingNanos());
+            onProbe(from, probe);
         } else if (controlMessage instanceof ControlMessage.Forward forward) {
             requests++;
             parts.forwarder()
@@ -316,6 +318,24 @@ final class PeerMessageDispatcher implements PeerFrames {
             parts.changes().onProgress(from, progress.progress());
         } else if (parts.bootstrapBarrier().isDone()) { // no snapshot is installed during bootstrap
             onSnapshots(from, controlMessage);
+        }
+    }
+
+    private void onProbe(int from, ControlMessage.Probe probe) {
+        PeerLinks links = parts.network().links();
+        if (probe.isResponse()) {
+            boolean wasSilent = links.isSilent(from);
+            links.onResponse(from, probe);
+            if (wasSilent && !links.isSilent(from)) { // The member is ready again, so no call may wait out a backoff.
+                leadership.onConnected(from);
+            }
+        } else {
+            Quorums quorums = replica.register().members().quorums();
+            boolean cannotVote = admissionControl.cannotVote(clock.nowNanos());
+            ControlMessage.Probe.Votes votes = links.votes().report(self, cannotVote, quorums);
+            long writeNanos = parts.storage().writingNanos();
+            parts.network()
+                    .send(from, new ControlMessage.Probe(probe.sentNanos(), probe.isLong(), true, writeNanos, votes));
         }
     }
 

@@ -127,8 +127,8 @@ final class ProtocolAssembly {
 
     private static DivergenceDetector divergenceDetector(GroupContext context, DivergenceContext member) {
         long millis = context.wiring().intervalMillis();
-        boolean compares = millis > 0 && !context.execution().isWitness();
-        if (compares) {
+        boolean hasState = !context.execution().isWitness();
+        if (millis > 0) {
             DigestAccumulator digestAccumulator = new DigestAccumulator(
                     context.settings().stateMachine(), millis, context.time(), context.mailbox()::add);
             digestAccumulator.keepMarks(context.environment().digestMarks());
@@ -136,8 +136,8 @@ final class ProtocolAssembly {
         }
         return new DivergenceDetector(
                 context.node(),
-                compares ? context.environment().program() : new BuildFingerprint(0, false),
-                compares ? millis * 1_000_000 / 2 : 0,
+                millis > 0 && hasState ? context.environment().program() : new BuildFingerprint(0, false),
+                millis * 1_000_000 / 2,
                 context.execution().history(),
                 member,
                 context.deadlines());

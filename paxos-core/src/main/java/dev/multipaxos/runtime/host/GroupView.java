@@ -1,8 +1,9 @@
 package dev.multipaxos.runtime.host;
 
-import dev.multipaxos.CursorStatus;
 import dev.multipaxos.GroupStatus;
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.divergence.Disagreement;
+import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.monitor.GroupSample;
 import dev.multipaxos.util.Backoff;
 import dev.multipaxos.wire.catalog.GroupEntry;
@@ -49,8 +50,7 @@ final class GroupView {
             GroupEntry entry,
             boolean awaitsData,
             String lostData,
-            boolean isCopyingLog,
-            List<CursorStatus> cursors,
+            @Nullable GroupRuntime<?, ?> node,
             long nowNanos) {
         return new GroupSample(
                 status,
@@ -61,8 +61,13 @@ final class GroupView {
                 isRecovered,
                 awaitsData,
                 lostData,
-                isCopyingLog,
-                cursors);
+                node != null && node.assembly().backfill().isCopying(),
+                node == null ? List.of() : node.cursors(),
+                node == null
+                        ? ""
+                        : node.commitObstacle(
+                                node.assembly().leadership().view().leader()),
+                node == null ? Disagreement.NONE : node.disagreement());
     }
 
     void opened(long upTo, long nowNanos) {

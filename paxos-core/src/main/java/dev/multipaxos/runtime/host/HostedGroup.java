@@ -30,7 +30,6 @@ import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
 import dev.multipaxos.wire.peer.Envelope;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -139,8 +138,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
                 now != null && now.node().lacksData()
                         ? LostData.of(now.machine(), now.node().status().log().executedSlot())
                         : "",
-                now != null && now.node().assembly().backfill().isCopying(),
-                now == null ? List.of() : now.node().cursors(),
+                now == null ? null : now.node(),
                 host.time().nanoTime());
     }
 
@@ -254,6 +252,15 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
 
     GroupView view() {
         return view;
+    }
+
+    /** Updates the measurements that are taken once a second. */
+    void measure() {
+        view.count();
+        RunningGroup run = running;
+        if (run != null) {
+            run.checkStalled();
+        }
     }
 
     boolean isStopped() {

@@ -112,7 +112,7 @@ final class LeaderBalancer {
         load = 0;
         for (HostedGroup<?, ?, ?> group : groups) {
             GroupView view = group.view();
-            view.count();
+            group.measure();
             if (view.leader() == self) {
                 load += view.weight();
                 led.add(group);

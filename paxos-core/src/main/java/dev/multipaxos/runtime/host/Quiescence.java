@@ -85,6 +85,7 @@ final class Quiescence {
                         .borrow(other.member(), catalogNode.network().handshake(), other.host());
                 if (isReachable(other.member()) && !node.network().isConnected(other.member())) {
                     node.divergenceDetector().onConnected(other.member());
+                    node.leadership().onConnected(other.member());
                 }
                 node.network().gate().reachable(other.member(), isReachable(other.member()));
             }
@@ -169,7 +170,8 @@ final class Quiescence {
             boolean isDeposed = heard != null && replica.ballot().isBelow(heard.ballot());
             return replica.isAtRest() && !isDeposed && hasQuorum(0);
         }
-        return heard == null ? !canElect() : replica.isAtRest() && agreesWith(heard);
+        // Without ticks, the replica would never forget a leader that has stepped down.
+        return heard == null ? replica.leader() == 0 && !canElect() : replica.isAtRest() && agreesWith(heard);
     }
 
     /**

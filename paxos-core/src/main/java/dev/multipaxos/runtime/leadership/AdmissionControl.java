@@ -3,13 +3,17 @@ package dev.multipaxos.runtime.leadership;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.core.Input;
+import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.calls.Batcher;
 import dev.multipaxos.runtime.calls.ClientService;
+import dev.multipaxos.runtime.calls.CommandCheck;
 import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.Applier;
+import dev.multipaxos.runtime.execution.ApplyStall;
 import dev.multipaxos.runtime.journal.DiskSpaceMonitor;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.loop.Driver;
@@ -32,6 +36,7 @@ public final class AdmissionControl {
             Driver driver,
             JournalQueue storage,
             Applier apply,
+            CommandCheck check,
             Batcher batcher,
             PendingProposals proposals,
             ClientService clients,
@@ -96,6 +101,25 @@ public final class AdmissionControl {
                 || parts.storage().backlogBytes() > backlogBytesMax
                 || parts.apply().backlogBytes() > backlogBytesMax
                 || parts.environment().isBehind(parts.apply().backlogBytes());
+    }
+
+    /** {@return whether this node stores no further values until a fault has ended} A backlog alone does not count. */
+    public boolean cannotVote(long nowNanos) {
+        return isDiskFull() || parts.fitness().machine().writingNanos() >= hangNanos || isStalled(nowNanos);
+    }
+
+    /** {@return whether application code hangs and holds up the log} A follower votes until its memory is full. */
+    public boolean isStalled(long nowNanos) {
+        boolean applyHangs = parts.apply().stall().waitingNanos(nowNanos) >= ApplyStall.HANG_NANOS;
+        return leadership.isLeading()
+                ? applyHangs || parts.check().hangs(nowNanos)
+                : applyHangs && (isBehind() || !hasRoomInLog());
+    }
+
+    private boolean hasRoomInLog() {
+        Replica replica = parts.replica();
+        Message.Accept next = new Message.Accept(replica.promised(), replica.top() + 1, Value.NO_OP, 0);
+        return replica.wouldStore(next) && !replica.isTooFullFor(next);
     }
 
     /** {@return whether this node must not propose values now} */

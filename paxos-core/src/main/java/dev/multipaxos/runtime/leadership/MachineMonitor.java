@@ -46,6 +46,11 @@ final class MachineMonitor {
         writingNanos = writing;
     }
 
+    /** {@return how long the process's current journal write has taken so far} */
+    long writingNanos() {
+        return writingNanos.getAsLong();
+    }
+
     /** Samples the disk. Called at short intervals while the member is active, and otherwise once per period. */
     void sample(long nowNanos) {
         long writing = writingNanos.getAsLong();

@@ -228,6 +228,13 @@ public final class MemberChanges implements MembershipHandler, Deadlines.Task {
             return new ChangeStatus(
                     changeRequest.change(), 0, 0, "", false, slot, settled, settled || isInEffect(register));
         }
+        if (register.mayHaveForgotten(changeRequest.base())) {
+            // A caller would take a refusal as proof that the change has had no effect. A joining node only asks again.
+            String why = "too many other changes have been made since this change was first requested, so it is"
+                    + " unknown whether this change took effect: check the members, and request another change if"
+                    + " necessary";
+            return changeRequest.automatic() ? refuse(changeRequest, why) : waiting(changeRequest, 0, 0, why);
+        }
         String problem = changeRequest.withdrawn() ? "the change was withdrawn" : problem(register, changeRequest);
         if (problem != null) {
             return refuse(changeRequest, problem);
@@ -272,11 +279,6 @@ public final class MemberChanges implements MembershipHandler, Deadlines.Task {
 
     /** Returns why a request can never take effect, or null if it can. */
     private @Nullable String problem(Register register, ChangeRequest changeRequest) {
-        if (register.mayHaveForgotten(changeRequest.base())) {
-            return "too many other changes have been made since this change was first requested,"
-                    + " so it is unknown whether this change took effect: check the members, and"
-                    + " request another change if necessary";
-        }
         for (int node : changeRequest.removed()) {
             if (!register.members().contains(node)) {
                 return "node " + node + " is not a member; the members are "

@@ -15,7 +15,7 @@ import org.slf4j.Logger;
 
 /**
  * Logs why a node or a host is not ready: first after a grace period, and then once a minute. Also logs warnings about
- * certificates, keys and stores: first when a problem appears, and then once an hour. Warnings about the rest of the
+ * certificates, keys, stores and zones: when a problem appears, and then once an hour. Warnings about the rest of the
  * cluster, such as unreachable or slow members and overload, are combined into one line. That line is logged when a new
  * kind of problem has outlasted the grace period, and then every ten minutes. Not thread-safe.
  */
@@ -160,7 +160,7 @@ public final class HealthLog {
     }
 
     private static boolean isHourlyWarning(NodeHealth.Reason reason) {
-        return reason.isAboutSecurity() || STORE_WARNINGS.contains(reason);
+        return reason.isAboutSecurity() || reason == NodeHealth.Reason.UNSAFE_ZONES || STORE_WARNINGS.contains(reason);
     }
 
     private static boolean isClusterWarning(NodeHealth.Reason reason) {

@@ -149,6 +149,8 @@ public final class StatusText {
                 .lag(fields.millis("lagMillis", log.lag()))
                 .logTime(fields.time("logTimeMillis", log.time()))
                 .rebuilding(fields.flag("rebuilding", log.rebuilding()))
+                .commitObstacle(fields.optional("commitObstacle", log.commitObstacle()))
+                .divergence(fields.optional("divergence", log.divergence()), fields.flag("outvoted", log.isOutvoted()))
                 .cursors(cursors(fields, log.cursors()))
                 .workProblems(fields.texts("workProblem", load.workProblems()))
                 .snapshotSlot(fields.number("snapshotSlot", status.snapshot().slot()))

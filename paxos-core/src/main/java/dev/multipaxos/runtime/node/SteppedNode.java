@@ -201,6 +201,13 @@ public final class SteppedNode<C, R> {
         return parts.apply().hasWork() || parts.check().hasWork();
     }
 
+    /** Validates the waiting commands without executing any, and returns whether there were some. */
+    public boolean checkCommands() {
+        boolean hasWork = parts.check().hasWork();
+        parts.check().workOff();
+        return hasWork;
+    }
+
     /**
      * Executes waiting slots and reads.
      *

@@ -7,14 +7,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the link to one other process: its round trip, and which frames can no longer be in transit. A transport keeps
  * the order among short frames and among long frames. The response to a probe therefore proves that every earlier frame
- * of the probe's length has arrived or is lost. Owned by the event loop, except for {@link #roundTrip}.
+ * of the probe's length has arrived or is lost. Owned by the event loop, except for {@link #roundTrip},
+ * {@link #isReachable} and {@link #votes}.
  */
 final class LinkState {
 
     /** A frame with a larger payload may count as long, depending on the size of its header. */
     private static final int SHORT_PAYLOAD_BYTES_MAX = Probe.PADDING_BYTES - 512;
 
-    /** The interval between long probes, and a sample of the round trip, are limited to this many election timeouts. */
+    /**
+     * The interval between long probes, a sample of the round trip, and the wait for a response are limited to this
+     * many election timeouts.
+     */
     private static final int ELECTIONS_MAX = 8;
 
     /** A vote may wait for the write in progress and for its own write, and a report shows only part of a write. */
@@ -56,6 +60,10 @@ final class LinkState {
     private Consumer<Probe> prober = probe -> {};
 
     private volatile boolean isConnected;
+    private volatile boolean isSilent;
+    private volatile Probe.Votes votes = Probe.Votes.ALL;
+    private boolean isUnanswered; // Whether a probe was sent after the last response, on any connection.
+    private long unansweredNanos; // When the first of those probes was sent.
     private boolean respondsToProbes;
     private int interruptions;
     private long interruptedNanos;
@@ -96,6 +104,16 @@ final class LinkState {
         return isConnected;
     }
 
+    /** {@return whether messages travel in both directions} The peer responds on a connection of its own. */
+    boolean isReachable() {
+        return isConnected && !isSilent;
+    }
+
+    /** {@return the votes that the peer can get, according to its last response} */
+    Probe.Votes votes() {
+        return votes;
+    }
+
     /** {@return whether the round trip is unknown, and a probe is about to measure it} */
     boolean awaitsFirstSample() {
         return respondsToProbes && roundTrip.smoothedNanos() == 0;
@@ -110,6 +128,9 @@ final class LinkState {
     void onConnected(boolean understandsProbes, Consumer<Probe> sendProbe, long nowNanos) {
         prober = sendProbe;
         window.clear();
+        isUnanswered &= understandsProbes;
+        updateSilence(nowNanos);
+        votes = Probe.Votes.ALL;
         isConnected = true;
         respondsToProbes = understandsProbes;
         shortFrames.probedNanos = nowNanos - electionNanos;
@@ -187,6 +208,9 @@ final class LinkState {
     }
 
     private Probe probe(Lane lane, long nowNanos) {
+        unansweredNanos = isUnanswered ? unansweredNanos : nowNanos;
+        isUnanswered = true;
+        updateSilence(nowNanos);
         // The groups of a host read the clock at different times, so a caller's time may be slightly in the past.
         lane.probedNanos = nowNanos - lane.probedNanos > 0 ? nowNanos : lane.probedNanos + 1;
         lane.isWanted &= !lane.isDue(nowNanos);
@@ -196,12 +220,20 @@ final class LinkState {
         return new Probe(lane.probedNanos, lane == longFrames, false, 0);
     }
 
+    private void updateSilence(long nowNanos) {
+        isSilent =
+                isUnanswered && nowNanos - unansweredNanos >= ELECTIONS_MAX * electionNanos + roundTrip.timeoutNanos();
+    }
+
     void onResponse(Probe response, long nowNanos) {
         Lane lane = response.isLong() ? longFrames : shortFrames;
         long sentNanos = response.sentNanos();
         if (sentNanos - lane.acknowledgedUpToNanos <= 0 || sentNanos - lane.probedNanos > 0) {
             return; // The response is late, or it belongs to an earlier run of this process.
         }
+        isUnanswered = false;
+        isSilent = false;
+        votes = response.votes();
         lane.acknowledgedUpToNanos = sentNanos;
         lane.isWanted &= !lane.isDue(sentNanos);
         long limitNanos = ELECTIONS_MAX * electionNanos;

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.peer;
 
 import dev.multipaxos.Timing;
+import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Parameters;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.runtime.loop.TurnClock;
@@ -19,25 +20,31 @@ import java.util.function.IntUnaryOperator;
 public final class PeerLinks {
 
     private final Map<Integer, LinkState> links;
+    private final VoteReports votes;
     private final IntUnaryOperator processOf;
     private final Timing timing;
     private final TurnClock clock;
 
     /** Creates the links of a process whose peers are identified by their member ids. */
     public PeerLinks(Timing timing, TurnClock clock) {
-        this(new ConcurrentSkipListMap<>(), member -> member, timing, clock);
+        this.links = new ConcurrentSkipListMap<>();
+        this.votes = new VoteReports(links);
+        this.processOf = member -> member;
+        this.timing = timing;
+        this.clock = clock;
     }
 
-    private PeerLinks(Map<Integer, LinkState> links, IntUnaryOperator processOf, Timing timing, TurnClock clock) {
-        this.links = links;
+    private PeerLinks(PeerLinks shared, IntUnaryOperator processOf, TurnClock clock) {
+        this.links = shared.links;
+        this.votes = shared.votes;
         this.processOf = processOf;
-        this.timing = timing;
+        this.timing = shared.timing;
         this.clock = clock;
     }
 
     /** {@return the same links, for a group whose members run on the given hosts} Any thread may call this. */
     public PeerLinks forGroup(IntUnaryOperator hostOf, TurnClock groupClock) {
-        return new PeerLinks(links, hostOf, timing, groupClock);
+        return new PeerLinks(this, hostOf, groupClock);
     }
 
     /** {@return the smoothed round trip to a member, including queues; 0 if unknown} Any thread may call this. */
@@ -65,6 +72,23 @@ public final class PeerLinks {
     public long silenceNanosMax(int member) {
         return Parameters.electionTimeout(
                 timing.electionTimeout().toNanos(), timing.heartbeat().toNanos(), timeoutNanos(member));
+    }
+
+    /** {@return whether a member is connected, but has not answered a probe lately} Any thread may call this. */
+    public boolean isSilent(int member) {
+        LinkState link = links.get(processOf.applyAsInt(member));
+        return link != null && link.isConnected() && !link.isReachable();
+    }
+
+    /** {@return which processes can vote} Any thread may call this. */
+    public VoteReports votes() {
+        return votes;
+    }
+
+    /** Implements {@link VoteReports#commitObstacle} for this member's group. Any thread may call this. */
+    public String commitObstacle(int group, int self, int leader, Configuration members) {
+        return votes.commitObstacle(
+                group, processOf.applyAsInt(self), processOf.applyAsInt(leader), members, processOf);
     }
 
     /**
@@ -123,17 +147,9 @@ public final class PeerLinks {
         link(peer).onInterrupted(clock.nowNanos());
     }
 
-    /**
-     * Responds to a peer's probe, or handles the response to a probe of this process.
-     *
-     * @param writeNanos how long this process's current journal write has taken so far
-     */
-    public void onProbe(int peer, Probe probe, long writeNanos, Outbox outbox) {
-        if (probe.isResponse()) {
-            link(peer).onResponse(probe, clock.nowNanos());
-        } else {
-            outbox.send(peer, new Probe(probe.sentNanos(), probe.isLong(), true, writeNanos));
-        }
+    /** Handles the response to a probe of this process. */
+    public void onResponse(int peer, Probe response) {
+        link(peer).onResponse(response, clock.nowNanos());
     }
 
     /**

@@ -4,6 +4,8 @@ import dev.multipaxos.core.Register;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 
 /**
@@ -23,9 +25,16 @@ public final class PeerNetwork {
         this.outbox = outbox;
     }
 
-    /** {@return the reachable peers, in ascending order} Any thread may call this. */
+    /** {@return the connected peers, in ascending order} Any thread may call this. */
     public Set<Integer> connected() {
         return gate.connected();
+    }
+
+    /** {@return the connected peers that respond, in ascending order} Any thread may call this. */
+    public List<Integer> reachable() {
+        List<Integer> reachable = new ArrayList<>(connected());
+        reachable.removeIf(links()::isSilent);
+        return reachable;
     }
 
     public boolean isConnected(int node) {
@@ -60,11 +69,6 @@ public final class PeerNetwork {
         links().onDisconnected(node);
         addresses.lost(node);
         handshake.forgetRemoved(this::isConnected);
-    }
-
-    /** See {@link PeerLinks#onProbe}. */
-    public void onProbe(int from, ControlMessage.Probe probe, long writeNanos) {
-        links().onProbe(from, probe, writeNanos, outbox);
     }
 
     /** Handles a membership change. */

@@ -40,6 +40,7 @@ final class OverdueTrim {
     private final long graceBytes;
     private long dueSlot; // The oldest trim that has not happened should reach this slot; 0 if there is none.
     private volatile long duePosition;
+    private volatile long storeAskedPosition;
     private volatile Cause cause = Cause.NONE;
     private volatile String failure = "";
 
@@ -60,9 +61,19 @@ final class OverdueTrim {
         return dueSlot;
     }
 
+    boolean isDelayedBy(Cause why) {
+        return cause == why;
+    }
+
     /** Records why the expected trim has not happened yet. */
     void delayedBy(Cause why) {
         cause = why;
+    }
+
+    /** Records that the store was asked for its durable slot, and returns whether the trim was overdue by then. */
+    boolean onStoreAsked(long position) {
+        storeAskedPosition = position;
+        return dueSlot != 0 && position - duePosition >= graceBytes;
     }
 
     /** Records that nothing prevents the expected trim. */
@@ -84,9 +95,10 @@ final class OverdueTrim {
     String describe(long position, boolean isSpaceLow, List<CursorLag> cursors) {
         Cause now = cause;
         String failed = failure;
+        long seenAt = now == Cause.STORE ? storeAskedPosition : position; // The store may have caught up since then.
         if (!failed.isEmpty()) {
             return failed;
-        } else if (now != Cause.NONE && (isSpaceLow || position - duePosition >= graceBytes)) {
+        } else if (now != Cause.NONE && (isSpaceLow || seenAt - duePosition >= graceBytes)) {
             return now.text;
         }
         // A cursor always lags by a few slots, so its own bytes count. On a low disk, a cursor retains nothing.

@@ -232,6 +232,9 @@ public final class Snapshots implements Deadlines.Task {
             overdue.delayedBy(Cause.TRANSFER);
             timer.at(deadlines.nowNanos() + TRANSFER_CHECK_NANOS);
         } else {
+            if (overdue.isDelayedBy(Cause.TRANSFER)) { // An idle member has no next snapshot that would trim.
+                trim.trimIfHeld();
+            }
             overdue.met();
         }
     }
@@ -558,7 +561,8 @@ public final class Snapshots implements Deadlines.Task {
     /** Records that the state machine's own store covers the slots up to this one. */
     public void onStored(long slot) {
         snapshotVerification.stored(startPosition);
-        if (storePoller.onStored(slot, apply.executedUpTo(), startPosition, trim.isSpaceLow(), deadlines.nowNanos())) {
+        boolean isUrgent = overdue.onStoreAsked(startPosition) || trim.isSpaceLow();
+        if (storePoller.onStored(slot, apply.executedUpTo(), startPosition, isUrgent, deadlines.nowNanos())) {
             trim.stored(slot, startPosition);
         }
         TransferJob.Copied unneeded = copied;

@@ -39,14 +39,14 @@ final class StorePoller {
      *
      * @param executed the last executed slot
      * @param position the journal position when the store was asked
-     * @param isSpaceLow whether even a small part of the journal is worth a trim
+     * @param isUrgent whether even a small part of the journal is worth a trim
      * @return false if a poll has found no progress, so that a trim would be a wasted fsync
      */
-    boolean onStored(long slot, long executed, long position, boolean isSpaceLow, long nowNanos) {
+    boolean onStored(long slot, long executed, long position, boolean isUrgent, long nowNanos) {
         boolean isNew = !isPoll || slot > storedSlot;
         if (slot >= (isPoll ? awaitedSlot : executed)) {
             caughtUpPosition = position;
-        } else if (!isPoll && (isSpaceLow || position - caughtUpPosition >= BYTES_MIN)) {
+        } else if (!isPoll && (isUrgent || position - caughtUpPosition >= BYTES_MIN)) {
             awaitedSlot = executed;
         }
         storedSlot = slot;

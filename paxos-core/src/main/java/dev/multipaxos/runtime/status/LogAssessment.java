@@ -95,7 +95,12 @@ final class LogAssessment {
             return isSeen(member) ? MemberState.UNKNOWN : MemberState.DOWN;
         }
         MemberState state = MemberState.of(health);
-        return state == MemberState.READY && safety.unavailable().containsKey(member) ? MemberState.LAGGING : state;
+        if (state != MemberState.READY || !safety.unavailable().containsKey(member)) {
+            return state;
+        }
+        return Objects.requireNonNull(statuses.get(member)).log().isOutvoted()
+                ? MemberState.OUTVOTED
+                : MemberState.LAGGING;
     }
 
     private boolean isSeen(int member) {
@@ -155,7 +160,7 @@ final class LogAssessment {
 
     boolean serves() {
         return servingLeader != 0
-                && in(MemberState.READY, MemberState.LAGGING, MemberState.UNKNOWN).stream()
+                && in(MemberState.READY, MemberState.LAGGING, MemberState.OUTVOTED, MemberState.UNKNOWN).stream()
                         .anyMatch(redundancy::canLead);
     }
 

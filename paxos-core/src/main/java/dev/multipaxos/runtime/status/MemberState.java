@@ -9,6 +9,8 @@ public enum MemberState {
     READY("ready"),
     /** The member is ready, but a quorum that needed it would have to wait. */
     LAGGING("lagging"),
+    /** The member is ready, but a majority has another state. */
+    OUTVOTED("outvoted"),
     /** The member runs, but has no connection to the leader. */
     CUT_OFF("cut off"),
     /** The member runs, but cannot serve requests. */

@@ -333,12 +333,46 @@ public sealed interface ControlMessage {
      * @param sentNanos when the probe was sent, on its sender's clock; the response copies the value
      * @param isLong whether the probe is padded, so that it travels with the long frames
      * @param writeNanos in a response, how long the responder's current journal write has taken so far
+     * @param votes in a response, the votes that the responder can get
      */
-    record Probe(long sentNanos, boolean isLong, boolean isResponse, long writeNanos) implements ControlMessage {
+    record Probe(long sentNanos, boolean isLong, boolean isResponse, long writeNanos, Votes votes)
+            implements ControlMessage {
         /** The size of a long probe's body. */
         public static final int PADDING_BYTES = 16 << 10;
 
         private static final Bytes PADDING = Bytes.wrap(new byte[PADDING_BYTES]);
+
+        /**
+         * The votes that a process can get, which tell its followers whether it can commit.
+         *
+         * @param cannotVote whether the process itself stores no further values until a fault has ended
+         * @param voters the reachable processes that can vote, including this one; empty if leading proves that
+         *     they suffice
+         * @param stalledGroups the groups in which a host cannot vote, because their state machines hang
+         */
+        public record Votes(boolean cannotVote, List<Integer> voters, List<Integer> stalledGroups) {
+            /** The report of a healthy process, and of an earlier version. */
+            public static final Votes ALL = new Votes(false, List.of(), List.of());
+
+            /** The report of a process that cannot vote. */
+            public static final Votes NONE = new Votes(true, List.of(), List.of());
+
+            /** Copies the lists. */
+            public Votes {
+                voters = List.copyOf(voters);
+                stalledGroups = List.copyOf(stalledGroups);
+            }
+
+            /** {@return whether the process itself can vote in a group} */
+            public boolean canVoteIn(int group) {
+                return !cannotVote && !stalledGroups.contains(group);
+            }
+        }
+
+        /** Creates a probe that reports no lack of votes. */
+        public Probe(long sentNanos, boolean isLong, boolean isResponse, long writeNanos) {
+            this(sentNanos, isLong, isResponse, writeNanos, Votes.ALL);
+        }
 
         Bytes body() {
             return isLong && !isResponse ? PADDING : Bytes.EMPTY;

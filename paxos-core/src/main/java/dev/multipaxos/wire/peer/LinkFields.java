@@ -24,6 +24,9 @@ final class LinkFields {
                         .setIsLong(probe.isLong())
                         .setIsResponse(probe.isResponse())
                         .setWriteNanos(probe.writeNanos())
+                        .setCannotVote(probe.votes().cannotVote())
+                        .addAllVoters(probe.votes().voters())
+                        .addAllStalledGroups(probe.votes().stalledGroups())
                         .build());
     }
 
@@ -41,7 +44,8 @@ final class LinkFields {
                 proto.getSentNanos(),
                 proto.getIsLong(),
                 proto.getIsResponse(),
-                HeaderFields.notNegative("the duration of a write", proto.getWriteNanos()));
+                HeaderFields.notNegative("the duration of a write", proto.getWriteNanos()),
+                new Probe.Votes(proto.getCannotVote(), proto.getVotersList(), proto.getStalledGroupsList()));
         body.take(probe.body().length());
         return probe;
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Configuration;
 import dev.multipaxos.runtime.execution.ExecutedHistory;
 import dev.multipaxos.runtime.execution.IntervalDigest;
 import dev.multipaxos.runtime.loop.SteppedLoop;
@@ -35,6 +36,11 @@ class DivergenceDetectorTest {
         @Override
         public Set<Integer> holders() {
             return holders;
+        }
+
+        @Override
+        public Set<Integer> members() {
+            return holders();
         }
 
         @Override
@@ -100,6 +106,17 @@ class DivergenceDetectorTest {
         }
     }
 
+    private void compareStates(long upTo, long own, long others) {
+        divergenceDetector.onInterval(withState(upTo, own), loop.nanoTime());
+        for (int node = 2; node <= 4; node++) {
+            divergenceDetector.onDigest(node, withState(upTo, others).digest(PROGRAM), loop.nanoTime());
+        }
+    }
+
+    private Disagreement disagreement(int... members) {
+        return divergenceDetector.disagreement(Configuration.majority(members));
+    }
+
     private void pass(long nanos) {
         loop.passActively(0);
         loop.pass(nanos);
@@ -119,15 +136,39 @@ class DivergenceDetectorTest {
 
     /** The member has restored a snapshot, and its digest has not matched the majority's since then. */
     @Test
-    void divergence_right_after_a_restore_is_reported_but_does_not_stop_the_member() {
-        agree();
+    void a_digest_that_differs_right_after_a_restore_is_reported_but_does_not_stop_the_member() {
+        compareStates(10, 5, 5);
         divergenceDetector.restored();
-        own(20, 6);
-        for (int node = 2; node <= 4; node++) {
-            other(node, 20, 7);
-        }
+        compareStates(20, 6, 7);
+
         assertThat(stops).isEmpty();
         assertThat(reports).hasSize(1);
+        assertThat(disagreement(1, 2, 3, 4).isOutvoted()).isTrue();
+    }
+
+    @Test
+    void responses_that_differ_stop_a_member_that_has_never_agreed() {
+        own(10, 6);
+        for (int node = 2; node <= 4; node++) {
+            other(node, 10, 7);
+        }
+
+        assertThat(stops).hasSize(1);
+    }
+
+    @Test
+    void a_difference_without_a_majority_lasts_until_the_other_member_agrees_or_is_removed() {
+        holders = Set.of(1, 2);
+        own(10, 6);
+        other(2, 10, 7);
+        own(20, 6);
+        pass(TIMEOUT_NANOS);
+
+        assertThat(disagreement(1, 2).text()).startsWith("no majority agrees; members differ in the results");
+        assertThat(disagreement(1, 2).isOutvoted()).isFalse();
+        assertThat(disagreement(1, 3)).isEqualTo(Disagreement.NONE);
+        other(2, 20, 6);
+        assertThat(disagreement(1, 2)).isEqualTo(Disagreement.NONE);
     }
 
     @Test
@@ -195,15 +236,12 @@ class DivergenceDetectorTest {
     }
 
     /**
-     * Covers two cases: the member has never agreed with the majority since it started, or it is unknown whether the
-     * members run the same classes.
+     * Covers two cases: the state digest has never agreed with the majority since the start, or it is unknown whether
+     * the members run the same classes.
      */
     @Test
     void a_diverged_member_keeps_running_if_it_never_agreed_since_startup_or_its_build_is_unknown() {
-        own(10, 6);
-        for (int node = 2; node <= 4; node++) {
-            other(node, 10, 7);
-        }
+        compareStates(10, 6, 7);
         divergenceDetector = new DivergenceDetector(
                 1,
                 new BuildFingerprint(PROGRAM, false),

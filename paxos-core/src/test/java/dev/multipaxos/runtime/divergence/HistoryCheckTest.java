@@ -52,6 +52,11 @@ class HistoryCheckTest {
         }
 
         @Override
+        public Set<Integer> members() {
+            return holders();
+        }
+
+        @Override
         public boolean hasHistory() {
             return true;
         }
@@ -132,6 +137,12 @@ class HistoryCheckTest {
         }
         assertThat(stopped).isEmpty();
         assertThat(reports).hasSize(2);
+        assertThat(member(1).check.disagreement().peers()).containsExactly(2);
+
+        member(3).isUp = true;
+        executeUpTo(10);
+        endInterval();
+        assertThat(member(1).check.disagreement()).isEqualTo(Disagreement.NONE);
     }
 
     @Test

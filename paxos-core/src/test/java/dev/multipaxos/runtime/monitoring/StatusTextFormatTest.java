@@ -47,6 +47,8 @@ class StatusTextFormatTest {
             .lag(Duration.ofMillis(14))
             .logTime(Instant.ofEpochMilli(15))
             .rebuilding(true)
+            .commitObstacle("no quorum")
+            .divergence("members differ", true)
             .cursors(List.of(new CursorStatus("search index", 16, 17, 18, true)))
             .workProblems(List.of("first problem", "second problem"))
             .snapshotSlot(19)
@@ -113,6 +115,9 @@ class StatusTextFormatTest {
             lagMillis 14
             logTimeMillis 15
             rebuilding true
+            commitObstacle no quorum
+            divergence members differ
+            outvoted true
             cursor 16,17,18 true search index
             workProblem first problem
             workProblem second problem

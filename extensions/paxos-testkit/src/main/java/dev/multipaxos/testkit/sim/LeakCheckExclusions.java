@@ -90,6 +90,7 @@ final class LeakCheckExclusions {
             runtime.peer.FollowerFlow responseBytes sameResponses
             runtime.peer.LinkState interruptions
             runtime.peer.PeerLinks links
+            runtime.peer.VoteReports links
             runtime.peer.RoundTripEstimate next
             runtime.peer.SendWindow marks windowBytes
             runtime.peer.SentSlots *
@@ -188,7 +189,7 @@ final class LeakCheckExclusions {
             core.ReplicatedLog *
             runtime.snapshot.SnapshotSender sendings
             runtime.snapshot.SnapshotSender$Sending sent
-            runtime.divergence.DivergenceDetector agreed rounds
+            runtime.divergence.DivergenceDetector rounds
             runtime.divergence.DivergenceDetector$Round *
             runtime.divergence.HistoryCheck latest own requests wantsComparison
             # the history of the change feed, whose bound GroupMetadataTest checks, and the ids of metadata updates

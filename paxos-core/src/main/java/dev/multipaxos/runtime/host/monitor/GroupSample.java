@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.host.monitor;
 
 import dev.multipaxos.CursorStatus;
 import dev.multipaxos.GroupStatus;
+import dev.multipaxos.runtime.divergence.Disagreement;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import java.util.List;
 
@@ -16,6 +17,7 @@ import java.util.List;
  * @param awaitsData whether the replica cannot open until a restore has uploaded its data
  * @param lostData what the replica has lost and has yet to fetch from other hosts; empty unless it is rebuilding
  * @param isCopyingLog whether the replica is still copying the log that the change feed retains
+ * @param commitObstacle see {@link dev.multipaxos.NodeStatus.Log#commitObstacle}
  */
 public record GroupSample(
         GroupStatus status,
@@ -27,7 +29,9 @@ public record GroupSample(
         boolean awaitsData,
         String lostData,
         boolean isCopyingLog,
-        List<CursorStatus> cursors) {
+        List<CursorStatus> cursors,
+        String commitObstacle,
+        Disagreement disagreement) {
 
     boolean lacksData() {
         return !lostData.isEmpty() || isCopyingLog;

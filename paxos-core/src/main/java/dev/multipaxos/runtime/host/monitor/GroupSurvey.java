@@ -9,6 +9,7 @@ import dev.multipaxos.HostStatus.ReplicaSet;
 import dev.multipaxos.NodeHealth.Reason;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.StoreFailedException;
+import dev.multipaxos.runtime.divergence.Disagreement;
 import dev.multipaxos.runtime.metadata.GroupMetadata;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.PeerText;
@@ -34,7 +35,7 @@ public final class GroupSurvey {
      * A missing leader or a stalled state machine is reported after this time. A standalone node uses the same limit
      * for a stalled state machine.
      */
-    private static final long STALL_SECONDS = 5;
+    public static final long STALL_SECONDS = 5;
 
     private static final long LAG_SECONDS = 10;
     private static final long LAG_SLOTS = 10_000;
@@ -78,6 +79,7 @@ public final class GroupSurvey {
     private final Map<List<Integer>, Counts> replicaSets = new HashMap<>();
     private final Map<String, CursorStatus> cursors = new HashMap<>(); // the worst cursor of each name
     private final List<String> hanging = new ArrayList<>();
+    private final List<GroupSample> slowToOpen = new ArrayList<>();
     private int resting;
     private int opening;
     private int stopped;
@@ -107,7 +109,7 @@ public final class GroupSurvey {
         stopped += status.state() == State.STOPPED ? 1 : 0;
         leading += status.leader() == catalog.node() ? 1 : 0;
         moving += status.moving() ? 1 : 0;
-        leaderless += status.leaderless().isZero() ? 0 : 1;
+        leaderless += status.leaderless().isZero() && group.commitObstacle().isEmpty() ? 0 : 1;
         if (status.leaderless().compareTo(leaderlessFor) > 0) {
             leaderlessFor = status.leaderless();
         }
@@ -171,6 +173,9 @@ public final class GroupSurvey {
                 && catalog.membership().awaitedFounders().isEmpty();
         flag(group.isRecovered() && !isOverdue, Reason.GROUPS_OPENING, 0, group);
         flag(isOverdue && !group.status().moving(), Reason.GROUPS_HANGING, group.ageSeconds(), group);
+        if (group.ageSeconds() >= STALL_SECONDS && (isOverdue ? group.status().moving() : !group.isRecovered())) {
+            slowToOpen.add(group);
+        }
     }
 
     private void checkRunning(GroupSample group) {
@@ -186,7 +191,11 @@ public final class GroupSurvey {
         // A replica that is moving to this host has no leader until the group's leader adds it.
         boolean isArriving = status.moving() && group.entry().arriving().contains(catalog.node());
         long withoutLeader = status.leaderless().toSeconds();
-        flag(withoutLeader >= STALL_SECONDS && !isArriving, Reason.GROUPS_LEADERLESS, withoutLeader, group);
+        boolean lacksLeader =
+                withoutLeader >= STALL_SECONDS || !group.commitObstacle().isEmpty();
+        flag(lacksLeader && !isArriving, Reason.GROUPS_LEADERLESS, withoutLeader, group);
+        Disagreement disagreement = group.disagreement();
+        flag(!disagreement.text().isEmpty(), Reason.REPLICAS_DIFFER, disagreement.isOutvoted() ? 1 : 0, group);
     }
 
     private void checkReplicas(GroupSample group) {
@@ -207,6 +216,8 @@ public final class GroupSurvey {
         counts.groups++;
         counts.moving += status.moving() ? 1 : 0;
         boolean isUpToDate = status.leader() != 0
+                && group.commitObstacle().isEmpty()
+                && !group.disagreement().isOutvoted()
                 && !group.lacksData()
                 && status.executing().toSeconds() < STALL_SECONDS
                 && group.lagSeconds() < CATCH_UP_SECONDS
@@ -248,6 +259,9 @@ public final class GroupSurvey {
      * @param backlogBytes the size of the commands that wait for the state machines
      */
     public HostStatus status(int applyThreads, long backlogBytes, List<String> placementProblems) {
+        if (opening + stopped + leaderless >= groups) { // The host's readiness depends on the groups that are new here.
+            slowToOpen.forEach(group -> flag(true, Reason.GROUPS_HANGING, group.ageSeconds(), group));
+        }
         List<AffectedGroups> all = new ArrayList<>();
         affected.forEach((reason, some) -> all.add(new AffectedGroups(
                 reason == Reason.GROUPS_HANGING && stalled >= applyThreads ? Reason.STATE_MACHINE_HANGS : reason,
@@ -301,7 +315,11 @@ public final class GroupSurvey {
                         status.failure() instanceof StoreFailedException ofStore
                                 ? ofStore.getMessage()
                                 : GroupWarnings.rootCause(status.failure())));
-            case GROUPS_LEADERLESS -> "no leader for " + amount + " s, hosts " + holders(group.entry());
+            case GROUPS_LEADERLESS ->
+                group.commitObstacle().isEmpty()
+                        ? "no leader for " + amount + " s, hosts " + holders(group.entry())
+                        : group.commitObstacle();
+            case REPLICAS_DIFFER -> group.disagreement().text();
             case GROUPS_HANGING ->
                 (status.state() == State.OPENING ? "not open after " : "the state machine has not returned for ")
                         + amount + " s";

@@ -10,6 +10,7 @@ import dev.multipaxos.HostStatus.AffectedGroups;
 import dev.multipaxos.HostStatus.ReplicaSet;
 import dev.multipaxos.NodeHealth.Reason;
 import dev.multipaxos.NodeStatus;
+import dev.multipaxos.runtime.divergence.Disagreement;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import java.time.Duration;
@@ -44,6 +45,8 @@ class GroupSurveyTest {
         List<CursorStatus> cursors = List.of();
         String lostData = "";
         boolean isCopyingLog;
+        String commitObstacle = "";
+        Disagreement disagreement = Disagreement.NONE;
     }
 
     private static HostStatus survey(int count, Consumer<Group> change) {
@@ -80,13 +83,36 @@ class GroupSurveyTest {
                     one.awaitsData,
                     one.lostData,
                     one.isCopyingLog,
-                    one.cursors));
+                    one.cursors,
+                    one.commitObstacle,
+                    one.disagreement));
         }
         return survey.status(2, 0, List.of());
     }
 
     private static List<Reason> reasons(Consumer<Group> change) {
         return survey(1, change).affected().stream().map(AffectedGroups::reason).toList();
+    }
+
+    @Test
+    void a_host_is_not_ready_if_no_group_can_commit_or_all_lag_or_rebuild() {
+        List<Consumer<Group>> faults =
+                List.of(one -> one.commitObstacle = "no quorum", one -> one.lag = 10, one -> one.lostData = "a store");
+        for (Consumer<Group> fault : faults) {
+            assertThat(survey(12, fault).health().has(Reason.NO_GROUP_SERVES)).isTrue();
+        }
+        assertThat(survey(12, one -> one.leaderless = 1).health().isReady())
+                .as("during an election")
+                .isTrue();
+    }
+
+    @Test
+    void an_outvoted_replica_causes_a_warning_and_is_not_counted() {
+        HostStatus status = survey(1, one -> one.disagreement = new Disagreement("differs", List.of(2, 3), true));
+
+        assertThat(status.health().has(Reason.REPLICAS_DIFFER)).isTrue();
+        assertThat(status.health().isReady()).isTrue();
+        assertThat(status.replicaSets().get(0).unavailable()).isOne();
     }
 
     @Test

@@ -7,6 +7,7 @@ import dev.multipaxos.testkit.sim.AutomaticProcess.Config;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -63,6 +64,13 @@ final class AutomaticCluster {
         awaitWhole(all);
         if (kind == Kind.HOSTS) {
             await(all.get(0).host().calls().create(AutomaticProcess.COUNTERS, AutomaticProcess.GROUP, 0));
+        } else if (hasZones) { // A bootstrap does not count zones of one member each.
+            await(all.get(0)
+                    .changes()
+                    .withZones(true)
+                    .change(Set.of(), Set.of())
+                    .future());
+            awaitWhole(all);
         }
         isLoaded = true;
         return all;

@@ -8,6 +8,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.multipaxos.Members;
 import dev.multipaxos.MembershipChange;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.core.Register;
+import dev.multipaxos.wire.ChangeRequest;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,6 +64,27 @@ class ChangeOutcomeTest {
         cluster.member(2).loseConnectionTo(1);
 
         assertEnds(change, cancels, PaxosException.OutcomeUnknown.class);
+    }
+
+    @Test
+    void a_leader_does_not_refuse_a_change_that_it_may_have_forgotten() throws Exception {
+        lead(1);
+        for (int id = 1; id <= Register.CHANGES_MAX + 2; id++) {
+            MembershipChange change = cluster.member(1)
+                    .node
+                    .changeMembers(new Members.Request(id, Set.of(), Set.of(), 2, 2 + id % 2, ofSeconds(10)));
+            while (!change.future().isDone()) {
+                cluster.pass(ofMillis(50));
+            }
+            change.future().join();
+        }
+        ChangeRequest withdrawal = new ChangeRequest(2, 0, Set.of(), Set.of(), 2, 2, true, null, false);
+
+        cluster.member(1).receiver().onClient(9, ClientCodec.head(new ClientMessage.ChangeMembers(withdrawal)));
+        cluster.settle();
+
+        assertThat(ClientCodec.decode(cluster.member(1).toClients.get(0)).toString())
+                .contains("unknown whether this change took effect", "refused=false");
     }
 
     @Test

@@ -51,7 +51,7 @@ final class CopyMutants {
                                 "STRANGE_FROM_THE_START",
                                 "a member that has never matched the others since startup stops as diverged. It may"
                                         + " merely encode the same state differently",
-                                "program.isKnown() && agreed.contains(part)",
+                                "program.isKnown() && (part == Part.RESULTS || hasAgreedOnState)",
                                 "program.isKnown()")
                         .foundBy(
                                 ONE_MEMBER

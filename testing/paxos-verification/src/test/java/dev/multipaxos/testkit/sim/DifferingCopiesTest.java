@@ -3,14 +3,20 @@ package dev.multipaxos.testkit.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.multipaxos.NodeHealth;
+import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.PaxosException.StorageRefused.Reason;
+import dev.multipaxos.StopSafety;
+import dev.multipaxos.runtime.status.Verdict;
 import dev.multipaxos.testkit.sim.SteppedCluster.Sum;
 import java.time.Duration;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -63,6 +69,10 @@ class DifferingCopiesTest {
         }
     }
 
+    private static List<NodeStatus> statuses(SteppedCluster cluster) {
+        return Stream.of(1, 2, 3).map(id -> cluster.member(id).node.status()).toList();
+    }
+
     private static void assertNothingDiffers(SteppedCluster cluster) {
         assertThat(cluster.differences()).isEmpty();
         for (int id = 1; id <= SteppedCluster.SIZE; id++) {
@@ -106,6 +116,41 @@ class DifferingCopiesTest {
     }
 
     @Test
+    void a_member_whose_digest_has_differed_since_its_start_warns_and_is_not_counted() throws Exception {
+        SteppedCluster cluster = cluster(id -> new SumWithHiddenState());
+        SumWithHiddenState different = new SumWithHiddenState();
+        different.hiddenState = 1;
+        cluster.restart(3, different, 0);
+        work(cluster, 2 * INTERVAL);
+
+        assertThat(statuses(cluster))
+                .extracting(status -> status.health().has(NodeHealth.Reason.REPLICAS_DIFFER))
+                .containsExactly(false, false, true);
+        assertThat(cluster.member(3).node.status().health().toString()).startsWith("ready; this member is outvoted");
+        assertThat(StopSafety.of(statuses(cluster)).unsafe()).containsOnlyKeys(1, 2);
+        assertThat(Verdict.ofNodes(statuses(cluster)).explanation()).isEqualTo("Member 3 is outvoted.");
+
+        different.hiddenState--;
+        work(cluster, INTERVAL);
+        assertThat(Verdict.ofNodes(statuses(cluster)).condition()).isEqualTo(Verdict.Condition.HEALTHY);
+    }
+
+    @Test
+    void a_restarted_member_whose_responses_differ_only_in_order_keeps_running() throws Exception {
+        SteppedCluster cluster = cluster(id -> new Sum());
+        Sum reversing = new Sum() {
+            @Override
+            public Long apply(Context at, Long delta) {
+                return Long.reverseBytes(super.apply(at, delta));
+            }
+        };
+        cluster.restart(3, reversing, 0);
+        work(cluster, 3 * INTERVAL);
+
+        assertNothingDiffers(cluster);
+    }
+
+    @Test
     void a_member_whose_state_has_diverged_refuses_to_restart() throws Exception {
         SteppedCluster cluster = cluster(id -> new Sum());
         cluster.member(3).machine.sum ^= 1;
@@ -138,6 +183,10 @@ class DifferingCopiesTest {
                 .hasSize(SteppedCluster.SIZE)
                 .allMatch(what -> what.contains("No majority agrees, so no member stops")
                         && what.contains("is that of command 1 of session"));
+        assertThat(statuses(cluster)).allMatch(status -> status.health().has(NodeHealth.Reason.REPLICAS_DIFFER));
+        assertThat(StopSafety.of(statuses(cluster)).isSafe())
+                .as("a corrected release can be deployed")
+                .isTrue();
     }
 
     /**
@@ -150,7 +199,7 @@ class DifferingCopiesTest {
         for (long seed = FIRST_SEED; compared < SEEDS; seed++) {
             if (Swarm.intervalMillis(seed) > 0) {
                 compared++;
-                new Simulation(seed, SimulationConfig.DEFAULT).run(EVENTS);
+                new Simulation(seed, SimulationConfig.DEFAULT, new Registers()).run(EVENTS);
             }
         }
     }
