@@ -149,6 +149,10 @@ final class CheckedStore {
         });
     }
 
+    boolean isUnflushed() {
+        return store.facts().durable() < store.facts().executed();
+    }
+
     /** {@return whether the state machine tolerates losing the entire store} */
     boolean mayBeLost() {
         return store.facts().mayBeLost();

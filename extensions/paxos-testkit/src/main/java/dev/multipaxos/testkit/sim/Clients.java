@@ -7,6 +7,7 @@ import dev.multipaxos.bytes.Bytes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -184,6 +185,30 @@ final class Clients {
             }
             onSuccess.run();
         });
+    }
+
+    /** Proposes a command at a member, and returns its future. */
+    CompletableFuture<Bytes> command(SimulatedNode node, Duration deadline) {
+        Load.Call call = simulation.load().command(node.id());
+        invariantChecker.recordCommand(call.id(), call.command());
+        return tracked(node, call, deadline, node.group().propose(call.command(), deadline));
+    }
+
+    /** Makes a linearizable read at a member, and returns its future. The workload must have queries. */
+    CompletableFuture<Bytes> linearizableRead(SimulatedNode node, Duration deadline) {
+        Load.Call call = Objects.requireNonNull(simulation.load().query(node.id()));
+        invariantChecker.recordRead(call.id());
+        ObservedMachine machine = node.machine();
+        Freshness freshness = Freshness.of(Consistency.LINEARIZABLE);
+        return tracked(
+                node, call, deadline, node.group().read(freshness, at -> machine.query(at, call.command()), deadline));
+    }
+
+    private CompletableFuture<Bytes> tracked(
+            SimulatedNode node, Load.Call call, Duration deadline, CompletableFuture<Bytes> result) {
+        await(node, call.id(), deadline, () -> result, () -> {});
+        node.wakeLoop();
+        return result;
     }
 
     /** Makes a call that completes asynchronously. If the node stops or crashes first, the call never completes. */

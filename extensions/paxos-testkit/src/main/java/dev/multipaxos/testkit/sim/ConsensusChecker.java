@@ -222,8 +222,9 @@ final class ConsensusChecker {
         Configuration members = deciding(number);
         int phase1 = members.quorums().phase1();
         boolean allowed = count(promised & ~slot.votesBetween(Ballot.ZERO, fresh.ballot), members) >= phase1;
-        for (Proposal older : slot.proposals) {
-            if (!allowed && older.ballot.isBelow(fresh.ballot) && older.value.equals(fresh.value)) {
+        for (int i = slot.proposals.size() - 1; i >= 0 && !allowed; i--) { // A recent one usually allows it.
+            Proposal older = slot.proposals.get(i);
+            if (older.ballot.isBelow(fresh.ballot) && older.value.equals(fresh.value)) {
                 long quorum = promised & ~slot.votesBetween(older.ballot, fresh.ballot);
                 allowed = count(quorum, members) >= phase1 && (quorum & older.votes) != 0;
             }

@@ -46,7 +46,11 @@ final class Counters implements Workload<Long, Long> {
                 new Registers(),
                 new Counters(place -> new Timer()),
                 new Counters(place -> new Sessions()),
-                new Counters(place -> new Stored(place.directory().resolve("counter"))));
+                stored());
+    }
+
+    static Counters stored() {
+        return new Counters(place -> new Stored(place.directory().resolve("counter")));
     }
 
     @Override

@@ -189,7 +189,7 @@ final class HostRecovery {
                 () -> world.catalog().moves() == 0 && world.up().stream().allMatch(this::isSettled));
         // A host may be retired while a group is adding a replica on it. The group then stays smaller until another
         // host joins.
-        int hosts = world.catalog().hosts().size();
+        long hosts = world.activeHosts();
         for (GroupEntry group : groups()) {
             Checks.check(
                     group.hosts().size() == Math.min(group.wanted(), hosts),
@@ -384,9 +384,10 @@ final class HostRecovery {
                 .orElseThrow();
         world.awaitSuccess(first.calls().create(world.fillerType(first), FILLER, hosts.size()));
 
+        // The new group may make a witness compact its journal, so the half minute may not have begun yet.
         world.await(
                 "no log is kept for a transfer",
-                onSlowestClock(SimulatedHosts.TIMEOUT),
+                elections(HEALED_ELECTIONS).plus(onSlowestClock(SimulatedHosts.TIMEOUT)),
                 () -> hosts.stream().noneMatch(HostRecovery::keepsLogInPlace));
         Map<SimulatedHost, List<String>> old = new LinkedHashMap<>();
         hosts.forEach(host -> old.put(host, host.segments()));

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A {@link Simulation} of many groups on hosts. */
@@ -51,7 +52,7 @@ final class HostSimulation implements SimulationRun {
     }
 
     @Override
-    public Result run(long millis) {
+    public Result run(long millis, @Nullable FreezePlan freeze) {
         List<String> names = world.define(workloads, swarm.groups());
         world.bootstrap(swarm.hosts());
         HostLoad calls = new HostLoad(world, swarm, names, config.commandsMax());
@@ -63,7 +64,12 @@ final class HostSimulation implements SimulationRun {
         chaos.deletesFiles = Swarm.deletesFiles(seed);
         chaos.plan();
         world.pass(Duration.ofMillis(millis));
-        recover();
+        Assurances assurances = new Assurances(new FrozenHosts(world, swarm), seed);
+        if (freeze != null) {
+            cancelThrows();
+            assurances.checkFrozen(freeze);
+        }
+        recover(freeze != null ? assurances::checkHealed : () -> {});
         world.checkHistories(seed % NodeSimulation.BLIND_SEARCHES == 0 && swarm.groups() < HostSwarm.MANY_GROUPS);
         return world.result(seed, world.witness.choices());
     }
@@ -77,7 +83,15 @@ final class HostSimulation implements SimulationRun {
         }
     }
 
-    private void recover() {
+    /** A state machine that threw at its next command would be a new fault. */
+    private void cancelThrows() {
+        world.up().stream()
+                .flatMap(host -> host.runtime().groups().stream())
+                .flatMap(group -> Stream.ofNullable(GroupMachine.of(group.running())))
+                .forEach(machine -> machine.throwsNext = false);
+    }
+
+    private void recover(Runnable checkHealth) {
         HostRecovery recovery = new HostRecovery(world);
         recovery.heal();
         if (world.random.nextInt(3) == 0 && swarm.hosts() >= HostSwarm.REPLICAS) {
@@ -93,6 +107,7 @@ final class HostSimulation implements SimulationRun {
         recovery.settle();
         recovery.checkAllQuiescent();
         recovery.checkAllServePromptly();
+        checkHealth.run();
         recovery.checkJournalsAreShort();
         recovery.checkAllResume();
     }

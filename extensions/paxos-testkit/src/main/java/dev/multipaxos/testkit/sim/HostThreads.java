@@ -2,9 +2,12 @@ package dev.multipaxos.testkit.sim;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.multipaxos.runtime.execution.ApplyStall;
 import dev.multipaxos.runtime.host.HostRuntime;
+import dev.multipaxos.runtime.host.HostedGroup;
 import dev.multipaxos.runtime.host.workers.WorkerPool;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +37,7 @@ final class HostThreads {
     private final Map<String, Worker> workers = new LinkedHashMap<>();
     private final Worker loop;
     private final DeadlineCheck deadlineCheck;
+    private final List<ApplyStall> hung = new ArrayList<>();
     private boolean isSyncing;
     private long idleAt;
 
@@ -69,6 +73,34 @@ final class HostThreads {
         Worker worker = requireNonNull(workers.get(thread), thread);
         worker.stalledUntil = until;
         world.at(until, Event.Kind.TICK, host, incarnation, 0, worker::wake);
+    }
+
+    /** Begins a write that does not return until {@link #endHangs}. */
+    void hangDisk() {
+        requireNonNull(workers.get(STORAGE)).stalledUntil = Long.MAX_VALUE;
+        if (!isSyncing) {
+            isSyncing = true;
+            host.guarded(runtime.storage()::write);
+        }
+    }
+
+    /** Makes each state machine occupy an apply thread until {@link #endHangs}. */
+    void hangApply() {
+        for (HostedGroup<?, ?, ?> group : runtime.groups()) {
+            HostedGroup.Open<?, ?, ?> open = group.running();
+            if (open != null) {
+                hung.add(open.node().assembly().apply().stall());
+                requireNonNull(workers.get(APPLY)).stalledUntil = Long.MAX_VALUE;
+            }
+        }
+        hung.forEach(stall -> stall.onRunning(host.clock().nanoTime()));
+    }
+
+    void endHangs() {
+        hung.forEach(ApplyStall::onIdle);
+        hung.clear();
+        stall(STORAGE, world.now());
+        stall(APPLY, world.now());
     }
 
     void wakeLoop() {

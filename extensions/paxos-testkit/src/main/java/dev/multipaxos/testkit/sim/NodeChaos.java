@@ -219,7 +219,7 @@ final class NodeChaos extends Chaos<SimulatedNode> {
                 .ifPresent(node -> damageOf(fault, node));
     }
 
-    private boolean mayBeDamaged(SimulatedNode node) {
+    boolean mayBeDamaged(SimulatedNode node) {
         long others = simulation.nodes().stream()
                 .filter(other -> other != node && other.countsAsFaulty())
                 .count();

@@ -2,6 +2,7 @@ package dev.multipaxos.testkit.sim;
 
 import static dev.multipaxos.testkit.sim.Checks.check;
 
+import dev.multipaxos.NodeHealth;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Message;
@@ -110,7 +111,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
     }
 
     @Override
-    public Result run(long maxEvents) {
+    public Result run(long maxEvents, @Nullable FreezePlan freeze) {
         nodes.forEach(SimulatedNode::start);
         clients.plan();
         chaos.plan();
@@ -118,7 +119,12 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
             step();
         }
         if (!swarm.unbounded()) {
-            heal();
+            Assurances assurances = new Assurances(new FrozenNodes(this, swarm, invariantChecker, chaos), seed);
+            if (freeze != null) {
+                changes.cancel();
+                assurances.checkFrozen(freeze);
+            }
+            heal(freeze != null ? assurances::checkHealed : () -> {});
         }
         load.check(seed % BLIND_SEARCHES == 0);
         return result(seed, invariantChecker.executed());
@@ -288,7 +294,11 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
         long down = faultsStopped()
                 ? 1
                 : 1 + restarts.nextInt(20 * swarm.parameters().electionTicks() * Swarm.TICK_MICROS);
-        at(now() + down, Event.Kind.START, node, 0, 0, node::start);
+        at(now() + down, Event.Kind.START, node, 0, 0, () -> {
+            if (!isFrozen()) {
+                node.start();
+            }
+        });
     }
 
     // ---- healing ----
@@ -297,7 +307,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
      * Brings enough nodes back into service to form every kind of quorum, and checks that those nodes make progress.
      * Sometimes all nodes are brought back.
      */
-    private void heal() {
+    private void heal(Runnable checkHealth) {
         stopFaults();
         network.heal();
         long electionMicros = (long) swarm.parameters().electionTicks() * Swarm.TICK_MICROS;
@@ -387,6 +397,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
                 healed,
                 () -> healed.stream().allMatch(SimulatedNode::isCaughtUp)); // session keep-alives continually add slots
         checkEqualStates(healed);
+        checkHealth.run();
         if (LeakCheck.canScan()) {
             clients.disconnect();
             checkNoLeaks(healed);
@@ -459,6 +470,14 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
                 leakCheck.scan(node.parts());
                 if (healed.size() < nodes.size()) { // The warning about a member that is lost for good stays true.
                     leakCheck.exempt("runtime.monitoring.HealthLog.reported");
+                }
+                NodeHealth health = node.group().status().health();
+                if (swarm.drew(Fault.WITNESS) && health.has(NodeHealth.Reason.JOURNAL_UNTRIMMED)) {
+                    // A witness fetches a snapshot every 2 s, in which keep-alives can fill a tiny journal many times.
+                    leakCheck.exempt("runtime.monitoring.HealthLog.reported");
+                }
+                if (health.has(NodeHealth.Reason.UNSAFE_ZONES)) {
+                    leakCheck.exempt("runtime.monitoring.HealthLog.warnedOf");
                 }
             }
             check(leakCheck.areNone(), () -> "no leaks: " + node + " has fields that are " + leakCheck);

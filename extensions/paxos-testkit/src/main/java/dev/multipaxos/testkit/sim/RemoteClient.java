@@ -104,7 +104,12 @@ abstract class RemoteClient extends SimulatedClient {
 
     private void act() {
         boolean faultsStopped = simulation.faultsStopped();
-        if (isObsolete()) {
+        if (simulation.isFrozen()) {
+            leaveSession(true); // The keep-alives of a session would keep the cluster from being idle.
+            disconnect();
+            simulation.whenThawed(this::plan);
+            return;
+        } else if (isObsolete()) {
             stop();
             disconnect();
             return;
@@ -194,8 +199,8 @@ abstract class RemoteClient extends SimulatedClient {
         if (failure != null) {
             failedAt = simulation.now();
         }
-        commandServed |= simulation.faultsStopped()
-                && (failure == null || load.admissions().wasRefused(call));
+        commandServed |=
+                simulation.isHealing() && (failure == null || load.admissions().wasRefused(call));
         load.ended(call, result, failure);
     }
 
@@ -231,7 +236,7 @@ abstract class RemoteClient extends SimulatedClient {
     private void onQueryResult(ClientMessage.QueryResult result) {
         Long call = queries.remove(result.id());
         if (call != null && result.status() == Status.OK) {
-            queryServed |= simulation.faultsStopped();
+            queryServed |= simulation.isHealing();
             load.recordResult(call, result.payload());
         } else if (call != null) {
             Checks.check(

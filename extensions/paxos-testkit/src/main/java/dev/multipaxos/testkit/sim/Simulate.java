@@ -218,7 +218,7 @@ public final class Simulate implements Callable<Integer> {
             if (trace) {
                 out.println(Trace.line(step));
             }
-            if (!simulation.cluster().faultsStopped()) {
+            if (!simulation.cluster().isHealing()) {
                 beforeHealing.add(step);
             }
         });

@@ -1,6 +1,7 @@
 package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.bytes.Bytes;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,8 @@ abstract class SimulatedCluster<P extends SimulatedProcess> {
     private long sequence;
     private long now;
     private boolean faultsStopped;
+    private boolean isFrozen;
+    private final List<Runnable> afterThaw = new ArrayList<>();
     private long events;
     private long traceHash;
     private long elections;
@@ -149,6 +152,31 @@ abstract class SimulatedCluster<P extends SimulatedProcess> {
     final void stopFaults() {
         faultsStopped = true;
         network().liftLimits();
+    }
+
+    /** Begins the frozen phase: ends the injection of faults, and keeps those that last. */
+    final void freeze() {
+        stopFaults();
+        isFrozen = true;
+        observer().world(() -> "the faults are frozen");
+        nodes().forEach(node -> node.disk().freeze());
+    }
+
+    final void thaw() {
+        isFrozen = false;
+        afterThaw.forEach(Runnable::run);
+    }
+
+    final void whenThawed(Runnable action) {
+        afterThaw.add(action);
+    }
+
+    final boolean isHealing() {
+        return faultsStopped && !isFrozen;
+    }
+
+    final boolean isFrozen() {
+        return isFrozen;
     }
 
     final boolean faultsStopped() {

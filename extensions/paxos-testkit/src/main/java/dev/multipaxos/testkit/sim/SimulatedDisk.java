@@ -53,6 +53,7 @@ final class SimulatedDisk implements Disk {
     private int powerLostAfterRename = -1; // operations until the power fails, counted from the next rename
     private int powerLostAfterMark = -1; // the same, counted from the next write to the header of a moved file
     private int freeBytes = Integer.MAX_VALUE; // bytes by which files can still grow
+    private boolean staysFull;
     private boolean failed;
     private boolean readFailed;
     private boolean powerLost;
@@ -63,6 +64,8 @@ final class SimulatedDisk implements Disk {
     private boolean shows; // whether the power fails as soon as data after the lost write is durable
     private int showsIn; // the number of fsyncs between the lost write and that power loss
     private final List<String> lostFiles = new ArrayList<>();
+    private boolean areStoresMissing;
+    private boolean hasCorruptBytes;
     private boolean damaged;
     private boolean found;
 
@@ -113,9 +116,41 @@ final class SimulatedDisk implements Disk {
     }
 
     void freeSpace() {
-        freeBytes = Integer.MAX_VALUE;
+        freeBytes = staysFull ? 0 : Integer.MAX_VALUE;
     }
 
+    /** Fills the disk until {@link #heal}, as a program would that takes all space that becomes free. */
+    void keepFull() {
+        staysFull = true;
+        freeBytes = 0;
+    }
+
+    boolean staysFull() {
+        return staysFull;
+    }
+
+    /** Cancels all scheduled failures, but keeps the disk full if it is short of space. */
+    void freeze() {
+        boolean isShort = freeBytes != Integer.MAX_VALUE;
+        heal();
+        if (isShort) {
+            keepFull();
+        }
+    }
+
+    /** Sets whether the files of this machine's stores are gone. Open stores continue to work. */
+    void setStoresMissing(boolean areMissing) {
+        areStoresMissing = areMissing;
+    }
+
+    boolean areStoresMissing() {
+        return areStoresMissing;
+    }
+
+    /** {@return whether the content of a file may have been corrupted} A deleted file does not count. */
+    boolean hasCorruptBytes() {
+        return hasCorruptBytes;
+    }
     /** {@return whether a failure was injected since the last {@link #release}} */
     boolean hasFailed() {
         return failed;
@@ -164,6 +199,7 @@ final class SimulatedDisk implements Disk {
         shortWrites = null;
         losesNextWrite = null;
         showsIn = 0;
+        staysFull = false;
         freeSpace();
     }
 
@@ -195,6 +231,7 @@ final class SimulatedDisk implements Disk {
         for (FileContent file : files) {
             if (at < file.damageableTo()) {
                 file.rot(at, random);
+                hasCorruptBytes = true;
                 damaged = true;
                 return;
             }
@@ -226,6 +263,7 @@ final class SimulatedDisk implements Disk {
     /** Makes the disk acknowledge the next write but drop it, or write it to the wrong place. */
     void loseNextWrite(SplittableRandom random, boolean toAnotherPlace) {
         damaged = true;
+        hasCorruptBytes = true;
         losesNextWrite = random;
         misdirects = toAnotherPlace;
     }
@@ -366,7 +404,7 @@ final class SimulatedDisk implements Disk {
     }
 
     private void releaseBytes(int bytes) {
-        freeBytes += freeBytes == Integer.MAX_VALUE ? 0 : bytes;
+        freeBytes += freeBytes == Integer.MAX_VALUE || staysFull ? 0 : bytes;
     }
 
     private void change(Consumer<Map<String, FileContent>> change) {

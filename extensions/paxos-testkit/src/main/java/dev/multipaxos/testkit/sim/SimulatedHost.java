@@ -335,6 +335,10 @@ abstract class SimulatedHost extends SimulatedProcess {
         }
     }
 
+    final HostThreads workers() {
+        return incarnation().threads();
+    }
+
     final List<String> threads() {
         return incarnation().threads().names();
     }

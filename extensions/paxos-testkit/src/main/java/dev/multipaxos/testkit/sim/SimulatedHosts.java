@@ -335,6 +335,11 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
                 .catalog();
     }
 
+    /** {@return the number of hosts in the catalog that are not retired} */
+    long activeHosts() {
+        return catalog().hosts().stream().filter(host -> !host.retired()).count();
+    }
+
     // ---- groups
 
     /** Makes a host the preferred leader of a group, and waits until that host leads the group. */

@@ -18,6 +18,7 @@ final class SimulatedJobs {
     // the mean interval between an operator's requests for a snapshot
     private static final int SNAPSHOT_REQUEST_TICKS = 1_000;
     private static final int SLOW_READING_MICROS = 500; // see SimulatedClock.runSlowly
+    private static final int FROZEN_SCRUB_MICROS = 2_000_000; // maximum pause between two rounds in the frozen phase
     private static final int SCRUB_PAUSE_MICROS = 1_000; // maximum pause between two steps
 
     private final NodeSimulation simulation;
@@ -38,6 +39,9 @@ final class SimulatedJobs {
     private boolean capturing;
     private boolean transferring;
     private int applyHolds; // the number of strikes that are holding up the apply thread
+    private boolean isDiskHung;
+    private boolean isSyncDue; // whether the fsync would have returned if the disk did not hang
+    private boolean isApplyHung;
     private int idleTicks;
     private long applyBusyUntil;
 
@@ -111,7 +115,7 @@ final class SimulatedJobs {
                 return;
             }
         }
-        if (random.nextInt(SNAPSHOT_REQUEST_TICKS) == 0 && owner.impostor() == null) {
+        if (random.nextInt(SNAPSHOT_REQUEST_TICKS) == 0 && owner.impostor() == null && !simulation.isFrozen()) {
             requestSnapshot();
         }
     }
@@ -156,7 +160,7 @@ final class SimulatedJobs {
 
     /** Starts a write. Only one fsync runs at a time, and records that arrive meanwhile wait for the next fsync. */
     private void write() {
-        if (!hasEnded() && !writing && node.hasRecords()) {
+        if (!hasEnded() && !writing && (isDiskHung || node.hasRecords())) {
             idleTicks = 0;
             writing = true;
             owner.note(Step.Kind.SYNC, () -> "writes records and starts an fsync");
@@ -172,7 +176,8 @@ final class SimulatedJobs {
     }
 
     private void sync() {
-        if (owner.work().onDisk(() -> node.sync())) {
+        isSyncDue = isDiskHung;
+        if (!isDiskHung && owner.work().onDisk(() -> node.sync())) {
             writing = false;
             owner.note(Step.Kind.SYNCED, () -> "completes the fsync");
             wakeLoop();
@@ -195,6 +200,31 @@ final class SimulatedJobs {
         }
     }
 
+    // ---- hangs ----
+
+    void hangDisk() {
+        isDiskHung = true;
+        write();
+    }
+
+    void hangApply() {
+        isApplyHung = true;
+        holdUpApply();
+        node.group().assembly().apply().stall().onRunning(owner.clock().nanoTime());
+    }
+
+    void endHangs() {
+        if (isApplyHung) {
+            isApplyHung = false;
+            node.group().assembly().apply().stall().onIdle();
+            releaseApply();
+        }
+        isDiskHung = false;
+        if (isSyncDue) {
+            sync();
+        }
+    }
+
     // ---- the state machine ----
 
     void holdUpApply() {
@@ -207,6 +237,9 @@ final class SimulatedJobs {
     }
 
     private void execute() {
+        if (isApplyHung && !hasEnded() && node.checkCommands()) { // That is the work of another thread.
+            after(1, Event.Kind.TURN, this::wakeLoop);
+        }
         if (!hasEnded() && !executing && applyHolds == 0 && node.hasChosen()) {
             executing = true;
             boolean slow = swarm.has(Fault.SLOW_STATE_MACHINE) && !simulation.faultsStopped();
@@ -249,7 +282,8 @@ final class SimulatedJobs {
                 wakeLoop();
             }
             if (!hasEnded()) {
-                planScrub(more[0] ? SCRUB_PAUSE_MICROS : 2 * swarm.scrubMicros());
+                int roundMicros = simulation.isFrozen() ? FROZEN_SCRUB_MICROS : 2 * swarm.scrubMicros();
+                planScrub(more[0] ? SCRUB_PAUSE_MICROS : roundMicros);
             }
         });
     }

@@ -222,6 +222,19 @@ final class SimulatedNetwork {
         sender.wakeLoop();
     }
 
+    /** {@return the directions in which links are cut} */
+    List<String> cuts() {
+        List<String> cuts = new ArrayList<>();
+        for (int from = 1; from < cut.length; from++) {
+            for (int to = 1; to < cut.length; to++) {
+                if (from != to && cut[from][to]) {
+                    cuts.add(from + " → " + to);
+                }
+            }
+        }
+        return cuts;
+    }
+
     void isolate(int node) {
         setLinks(node, true);
     }
@@ -316,8 +329,7 @@ final class SimulatedNetwork {
         if (!connector.wants(peer) || !connector.beginConnecting(peer)) {
             return;
         }
-        int most =
-                simulation.faultsStopped() && !latency.isSteady() ? latency.frameMicros() : latency.reconnectMicros();
+        int most = simulation.isHealing() && !latency.isSteady() ? latency.frameMicros() : latency.reconnectMicros();
         simulation.at(
                 simulation.now()
                         + 1

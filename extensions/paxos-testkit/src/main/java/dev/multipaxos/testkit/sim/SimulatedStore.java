@@ -3,6 +3,7 @@ package dev.multipaxos.testkit.sim;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.StateMachineWrapper;
+import dev.multipaxos.StoreReporter;
 import dev.multipaxos.bytes.Bytes;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -16,7 +17,7 @@ import java.util.function.LongConsumer;
  * on the node's disk. A power loss of that disk may therefore interrupt a write to the store, either in the middle of a
  * slot or during the {@code install} of a snapshot.
  */
-class SimulatedStore extends ForwardingMachine implements DurableStateMachine<Bytes, Bytes> {
+class SimulatedStore extends ForwardingMachine implements DurableStateMachine<Bytes, Bytes>, StoreReporter {
 
     /** The state machine whose state the store holds. */
     interface Owner extends StateMachine<Bytes, Bytes>, StateMachineWrapper {
@@ -42,6 +43,15 @@ class SimulatedStore extends ForwardingMachine implements DurableStateMachine<By
         this.store = store;
         this.onDurable = onDurable;
         this.disk = disk;
+    }
+
+    boolean isUnflushed() {
+        return store.isUnflushed();
+    }
+
+    @Override
+    public String checkStoreFiles() {
+        return disk.areStoresMissing() ? "the files of a store are gone. Put them back" : "";
     }
 
     /** Marks a point at which the power may fail. */

@@ -2,6 +2,7 @@ package dev.multipaxos.testkit.sim;
 
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a whole cluster in one thread. The nodes use the library's real protocol, codecs and file storage, and its real
@@ -25,17 +26,19 @@ public final class Simulation {
     private final long seed;
     private final SimulationConfig config;
     private final SimulationRun run;
+    private @Nullable FreezePlan freeze;
 
     /**
-     * Creates a simulation with a random cluster and random faults.
+     * Creates a simulation with a random cluster and random faults. Most seeds above 1,000,000 also check the members'
+     * health while the lasting faults are still in place.
      *
      * @param seed the source of all random choices
      * @param config the options from which the run makes its random choices
      */
     public Simulation(long seed, SimulationConfig config) {
-        this(seed, config, config.hasHosts() ? Counters.mixedWithRegisters() : List.of(new Registers()));
+        this(seed, config, builtInWorkloads(seed, config));
+        freeze = Swarm.freezes(seed) ? FreezePlan.draw(seed, config) : null;
     }
-
     /**
      * Creates a simulation of the caller's workload, with a random cluster and random faults.
      *
@@ -80,6 +83,19 @@ public final class Simulation {
                 : new NodeSimulation(seed, allowed, workloads.get(0), faultHook);
     }
 
+    private static List<Workload<?, ?>> builtInWorkloads(long seed, SimulationConfig config) {
+        if (config.hasHosts()) {
+            return Counters.mixedWithRegisters();
+        }
+        return List.of(Swarm.hasStore(seed) ? Counters.stored() : new Registers());
+    }
+
+    /** Replaces the frozen phase, or removes it. Every workload must have queries. */
+    Simulation freezing(@Nullable FreezePlan plan) {
+        freeze = plan;
+        return this;
+    }
+
     /** Keeps the last steps for {@link Violation#trace}. Tracing slows the run down but does not change its events. */
     public Simulation traced() {
         return traced(step -> {});
@@ -107,7 +123,7 @@ public final class Simulation {
      */
     public Result run(long maxEvents) {
         try {
-            return run.run(maxEvents);
+            return run.run(maxEvents, freeze);
         } catch (AssertionError | RuntimeException e) {
             Throwable thrown = run.reason(e);
             String what = thrown instanceof AssertionError ? String.valueOf(thrown.getMessage()) : thrown.toString();

@@ -1,5 +1,7 @@
 package dev.multipaxos.testkit.sim;
 
+import org.jspecify.annotations.Nullable;
+
 /** The part of a {@link Simulation} that differs between standalone nodes and hosts. */
 interface SimulationRun {
 
@@ -11,8 +13,10 @@ interface SimulationRun {
     /**
      * Injects faults for {@code maxEvents} events (milliseconds on hosts), then ends the faults and checks that the
      * cluster recovers.
+     *
+     * @param freeze the frozen phase, which checks the {@link Assurances}; null if the run has none
      */
-    Result run(long maxEvents);
+    Result run(long maxEvents, @Nullable FreezePlan freeze);
 
     /** Releases the resources of the state machines. */
     void end();

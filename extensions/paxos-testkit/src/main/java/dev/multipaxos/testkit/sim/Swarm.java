@@ -320,6 +320,25 @@ record Swarm(
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 43)).nextBoolean();
     }
 
+    /**
+     * Decides whether a run of the built-in workloads has a frozen phase, which checks the {@link Assurances}. The
+     * other runs heal the cluster while messages are in flight. The decision is made in the same way as {@link
+     * #hasLeadershipTransfers}.
+     */
+    static boolean freezes(long seed) {
+        return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 8)).nextInt(4) > 0;
+    }
+
+    /** Decides whether the built-in workload of standalone nodes keeps its state in a store. */
+    static boolean hasStore(long seed) {
+        return freezes(seed) && new SplittableRandom(Long.rotateLeft(seed, 20)).nextInt(6) == 0;
+    }
+
+    /** Decides whether a run with zones has only two, so that it may tolerate no failure. */
+    static boolean hasTwoZones(long seed) {
+        return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed | 1, 26)).nextInt(4) == 0;
+    }
+
     /** Decides whether the run has zones. The decision is made in the same way as {@link #hasLeadershipTransfers}. */
     private static boolean hasZones(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 17)).nextInt(8) == 0;
@@ -339,12 +358,14 @@ record Swarm(
     }
 
     /**
-     * {@return the node's zone, or an empty string if there are no zones} The first three nodes are in different zones,
-     * so the cluster tolerates the failure of any one node.
+     * {@return the node's zone, or an empty string if there are no zones} In most runs, the first three nodes are in
+     * different zones, so the cluster tolerates the failure of any one node.
      */
     String zone(int node) {
         if (!drew(Fault.ZONES)) {
             return "";
+        } else if (hasTwoZones(parameters.jitterSeed())) {
+            return "zone-" + (1 + node % 2);
         }
         SplittableRandom random = new SplittableRandom(Long.rotateLeft(parameters.jitterSeed(), 17) ^ node);
         return "zone-" + (node <= 3 ? node : 1 + random.nextInt(4));

@@ -50,7 +50,7 @@ class SimulatedOneShotRequestTest {
     private long run(Consumer<NodeSimulation> what) {
         NodeSimulation simulation = new NodeSimulation(7, THREE_NODES, new Registers(), FaultHook.NONE);
         simulation.after(100_000, () -> what.accept(simulation));
-        return simulation.run(EVENTS).traceHash();
+        return simulation.run(EVENTS, null).traceHash();
     }
 
     @Test

@@ -76,7 +76,7 @@ class DiskFaultsTest {
 
     @Test
     void a_disk_that_loses_a_restored_snapshot_stops_only_its_own_node() {
-        Result result = new Simulation(81_000_044, SimulationConfig.DEFAULT).run(20_000);
+        Result result = new Simulation(81_000_044, SimulationConfig.DEFAULT, new Registers()).run(20_000);
 
         assertThat(result.crashes()).isPositive();
     }

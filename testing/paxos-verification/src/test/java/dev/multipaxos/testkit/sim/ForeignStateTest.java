@@ -52,7 +52,7 @@ class ForeignStateTest {
      */
     @Test
     void a_disk_fault_may_stop_a_node_during_the_handshake_of_a_joining_node() {
-        Simulation simulation = new Simulation(268862529403809L, SimulationConfig.DEFAULT);
+        Simulation simulation = new Simulation(268862529403809L, SimulationConfig.DEFAULT, new Registers());
         assertThat(simulation.run(20_000).coverage().count(Fault.FOREIGN_JOINER))
                 .isPositive();
     }

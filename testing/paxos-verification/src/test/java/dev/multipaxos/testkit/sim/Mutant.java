@@ -26,6 +26,11 @@ record Mutant(String name, String breaks, String file, String original, String r
 
     private static final String CORE = "paxos-core/src/main/java/dev/multipaxos/core/";
 
+    /** Creates a bug in {@code dev.multipaxos}. */
+    static Mutant api(String type, String name, String breaks, String original, String replacement) {
+        return in("paxos-core/src/main/java/dev/multipaxos/", type, name, breaks, original, replacement);
+    }
+
     /** Creates a bug in {@code dev.multipaxos.core}. */
     static Mutant core(String type, String name, String breaks, String original, String replacement) {
         return in(CORE, type, name, breaks, original, replacement);

@@ -34,7 +34,7 @@ class OutvotedMemberTest {
         AutomaticProcess right = all.get(0);
         AutomaticProcess wrong = cluster.restart(all.get(2), all.get(2).config);
         cluster.await(wrong.increment());
-        requireNonNull(wrong.counter()).sum += 1_000;
+        requireNonNull(wrong.counter()).sum = 1_000;
 
         all.get(1).kill();
         workUntil(

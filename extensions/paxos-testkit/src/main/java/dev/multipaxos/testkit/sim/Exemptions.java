@@ -1,0 +1,34 @@
+package dev.multipaxos.testkit.sim;
+
+import dev.multipaxos.PaxosException;
+
+/**
+ * All situations in which {@link Assurances} demands less. Each one is listed under "What health promises" in {@code
+ * docs/guide/monitoring.md}. Add none that the guide does not name.
+ */
+final class Exemptions {
+    private Exemptions() {}
+
+    /** A ready member still enforces its limits on pending calls and on sessions, which most runs make tiny. */
+    static boolean mayRepeat(Throwable failure) {
+        return failure instanceof PaxosException.Overloaded || failure instanceof PaxosException.SessionExpired;
+    }
+
+    /**
+     * A member whose state machine hangs keeps voting until its memory for the log is full. The calls of a check may
+     * fill it, and the settling time then begins again.
+     */
+    static boolean mayFillLog(LastingFaults faults) {
+        return faults.hasHungStateMachine();
+    }
+
+    /** A member does not know of corrupt bytes until it reads them, which may be at its next start. */
+    static boolean mayFailToRestart(SimulatedProcess member) {
+        return member.disk().hasCorruptBytes();
+    }
+
+    /** A restart does not repair a member's own links or free its disk. */
+    static void prepareRestart(LastingFaults faults, int member) {
+        faults.repairMachine(member);
+    }
+}
