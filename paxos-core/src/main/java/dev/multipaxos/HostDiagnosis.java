@@ -58,13 +58,21 @@ final class HostDiagnosis {
     }
 
     /**
-     * An election or a brief lag also makes a replica unavailable, so one of the groups must have a lasting problem.
+     * Each group must be unavailable, and must have a lasting problem. The counts of problems alone would not prove
+     * that, because one group can have several. A moving group has no entry while it waits to be added.
      */
     private static boolean servesNone(HostStatus host) {
-        boolean hasLastingProblem = host.leaderlessFor().toSeconds() >= GroupSurvey.STALL_SECONDS
-                || host.affected().stream().anyMatch(groups -> OUT_OF_SERVICE.contains(groups.reason()));
-        return hasLastingProblem
+        int problems = host.affected().stream()
+                .filter(groups -> OUT_OF_SERVICE.contains(groups.reason()))
+                .mapToInt(AffectedGroups::count)
+                .sum();
+        return (problems > 0 || lacksLeader(host))
+                && problems + host.moving() >= host.groups()
                 && host.replicaSets().stream().mapToInt(ReplicaSet::unavailable).sum() >= host.groups();
+    }
+
+    private static boolean lacksLeader(HostStatus host) {
+        return host.leaderlessFor().toSeconds() >= GroupSurvey.STALL_SECONDS;
     }
 
     private static Problem problem(HostStatus status, AffectedGroups groups) {
@@ -82,7 +90,7 @@ final class HostDiagnosis {
                                 ? "Fix the cause and restart the host"
                                 : "Fix the cause and restart the host. If a group's other replicas are a majority, you"
                                         + " can instead rebuild this one from the other hosts with move(" + host + ", "
-                                        + host + ")");
+                                        + host + "). A replica that has diverged needs that rebuild");
             case GROUPS_REBUILDING ->
                 problem(
                         groups,
@@ -92,12 +100,14 @@ final class HostDiagnosis {
                                 + " the files back or restore a backup. If that is impossible, use `paxos recover`"
                                 + " (docs/guide/recovery.md)");
             case GROUPS_LEADERLESS ->
-                problem(
-                        groups,
-                        "without a leader",
-                        "Check that a majority of each group's hosts is reachable, and that the group has not stopped"
-                                + " there. If the logs of a majority report lost records, recover the cluster"
-                                + " (docs/guide/recovery.md)");
+                !lacksLeader(status)
+                        ? problem(groups, "unable to commit", Diagnosis.COMMIT_ADVICE)
+                        : problem(
+                                groups,
+                                "without a leader",
+                                "Check that a majority of each group's hosts is reachable, and that the group has not"
+                                        + " stopped there. If the logs of a majority report lost records, recover the"
+                                        + " cluster (docs/guide/recovery.md)");
             case GROUPS_HANGING -> problem(groups, "stalled", threadDump);
             case STATE_MACHINE_HANGS ->
                 problem(groups, "stalled, and no apply thread is left for the other groups", threadDump);

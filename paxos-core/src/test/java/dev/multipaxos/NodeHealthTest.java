@@ -162,4 +162,14 @@ class NodeHealthTest {
         assertThat(reasons(follower().clientConnections(new ClientConnections(900, Integer.MAX_VALUE))))
                 .isEmpty();
     }
+
+    @Test
+    void a_node_whose_directory_was_refused_is_not_told_to_restart() {
+        NodeStatus status = NodeStatus.builder()
+                .role(NodeStatus.Role.STOPPED)
+                .failure(new PaxosException.StorageRefused(PaxosException.StorageRefused.Reason.DIFFERENT_STATE, "why"))
+                .build();
+
+        assertThat(status.health().toString()).contains("A restart alone does not help");
+    }
 }

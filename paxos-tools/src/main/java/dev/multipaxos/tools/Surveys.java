@@ -48,7 +48,7 @@ final class Surveys {
     }
 
     /**
-     * {@return whether every member responds, is ready, is not rebuilding data that its disk has lost, and can reach
+     * {@return whether every member responds, is ready, is neither outvoted nor rebuilding lost data, and can reach
      * all other members}
      */
     static boolean isHealthy(ClusterSurvey survey) {
@@ -57,6 +57,7 @@ final class Surveys {
                 .allMatch(status -> status != null
                         && status.health().isReady()
                         && !status.log().rebuilding()
+                        && !status.log().isOutvoted()
                         && unreached(ids(survey), status).isEmpty());
     }
 

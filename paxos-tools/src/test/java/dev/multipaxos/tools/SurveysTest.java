@@ -54,6 +54,8 @@ class SurveysTest {
                 .as("node 2 does not reach node 1")
                 .isFalse();
         assertThat(isHealthy(follower(1, 2), follower(2, 1).rebuilding(true))).isFalse();
+        assertThat(isHealthy(follower(1, 2), follower(2, 1).divergence("differs", true)))
+                .isFalse();
         assertThat(isHealthy(follower(1, 2), follower(2, 1).leader(0))).isFalse();
         assertThat(Surveys.isHealthy(of(responding(1, follower(1, 2)), silent(2, "no"))))
                 .isFalse();

@@ -179,7 +179,9 @@ public final class ChangeCall extends Call<Set<Integer>> implements MembershipCh
 
     /** {@return why a change waits for a node} */
     public static String reason(int node, long slots) {
-        return slots == 0 ? "node " + node + " does not respond" : "node " + node + " still lacks " + slots + " slots";
+        return slots == 0
+                ? "node " + node + " does not respond yet"
+                : "node " + node + " still lacks " + slots + " slots";
     }
 
     /** {@return a change that has already failed} */

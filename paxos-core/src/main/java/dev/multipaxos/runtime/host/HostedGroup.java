@@ -71,6 +71,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     private volatile boolean isStopped;
     private volatile @Nullable Throwable failure;
 
+    private boolean isStalled;
+
     HostedGroup(HostLoop loop, HostAssembly host, HostedType<S, C, R> type, GroupEntry entry, Placement own) {
         this.loop = loop;
         this.host = host;
@@ -257,9 +259,18 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     /** Updates the measurements that are taken once a second. */
     void measure() {
         view.count();
-        RunningGroup run = running;
-        if (run != null) {
-            run.checkStalled();
+        Open<S, C, R> now = open;
+        reportStalled(
+                now == null
+                        ? failure != null
+                        : now.node().assembly().admissionControl().isStalled(loop.nowNanos()));
+    }
+
+    /** Lets the other hosts know whether this replica can vote. A quiescent group would not notice that by itself. */
+    private void reportStalled(boolean now) {
+        if (now != isStalled) {
+            isStalled = now;
+            host.catalogNode().network().links().votes().setStalled(entry.id(), now);
         }
     }
 
@@ -356,6 +367,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
             // Log the store's own message, which states the remedy. The usual advice may not apply, because the store
             // may be shared with other groups.
             LOG.error("stopped on host {}: {}", own.host(), store.getMessage(), cause);
+        } else if (cause instanceof PaxosException.StorageRefused) { // A restart would be refused too.
+            LOG.error("stopped on host {}; the other groups continue: {}", own.host(), cause.getMessage(), cause);
         } else {
             LOG.error(
                     "stopped on host {}; the other groups continue. Restarting the host retries the"
@@ -377,6 +390,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         Open<S, C, R> member = open;
         GroupStorage part = storage;
         isStopped = true;
+        reportStalled(cause != null);
         running = null;
         open = null;
         storage = null;

@@ -54,7 +54,6 @@ final class RunningGroup {
     private long applyBytes; // The state machine's backlog, as last reported to the loop.
     private @Nullable SlotPath path; // Null unless the group is steady.
     private boolean watchesDisk;
-    private boolean isStalled; // As reported to the other hosts.
     private int reported; // The number of the last move that was reported to the catalog.
 
     RunningGroup(
@@ -176,7 +175,6 @@ final class RunningGroup {
         closePath();
         work.stop();
         quiescence.withdraw();
-        reportStalled(false);
         count(0);
         onSnapshotDone();
     }
@@ -299,18 +297,6 @@ final class RunningGroup {
         count(hasOnlyApplyWork ? 0 : apply.backlogBytes());
         if (!afterSnapshot.isEmpty() && !parts.snapshots().isTaking()) {
             onSnapshotDone();
-        }
-    }
-
-    /** Lets the other hosts know whether this replica holds up its group. Called once a second, even while it rests. */
-    void checkStalled() {
-        reportStalled(parts.admissionControl().isStalled(loop.nowNanos()));
-    }
-
-    private void reportStalled(boolean now) {
-        if (now != isStalled) {
-            isStalled = now;
-            parts.network().links().votes().setStalled(owner.entry().id(), now);
         }
     }
 

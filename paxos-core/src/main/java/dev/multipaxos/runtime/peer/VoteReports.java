@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * ids are those of processes. Owned by the event loop, except for {@link #commitObstacle}.
  */
 public final class VoteReports {
-    /** A host with more stalled groups reports that it cannot vote at all, so that its responses stay short. */
+    /** A host reports at most this many stalled groups, so that its responses stay short. */
     private static final int STALLED_GROUPS_MAX = 256;
 
     private final Map<Integer, LinkState> links;
@@ -27,7 +27,7 @@ public final class VoteReports {
         this.links = links;
     }
 
-    /** Records whether a hung state machine keeps this host from voting in a group. */
+    /** Records whether a hung or stopped replica keeps this host from voting in a group. */
     public void setStalled(int group, boolean isStalled) {
         if (isStalled) {
             stalledGroups.add(group);
@@ -41,7 +41,7 @@ public final class VoteReports {
      * would keep the followers of a new leader from being ready.
      */
     public Votes report(int self, boolean cannotVote, Quorums quorums) {
-        if (cannotVote || stalledGroups.size() > STALLED_GROUPS_MAX) {
+        if (cannotVote) {
             return Votes.NONE;
         }
         boolean listsVoters = quorums.phase1() < quorums.phase2();
@@ -59,7 +59,12 @@ public final class VoteReports {
                 }
             });
         }
-        return new Votes(false, voters, List.copyOf(stalledGroups));
+        return voters.isEmpty() && stalledGroups.isEmpty()
+                ? Votes.ALL
+                : new Votes(
+                        false,
+                        voters,
+                        stalledGroups.stream().limit(STALLED_GROUPS_MAX).toList());
     }
 
     /**
@@ -71,7 +76,7 @@ public final class VoteReports {
         if (ofLeader == null) {
             return "the leader, member " + leader + ", does not respond to this member's messages";
         } else if (!ofLeader.canVoteIn(group)) {
-            return "the leader, member " + leader + ", takes no further commands";
+            return "the leader, member " + leader + ", is held up by its disk or its state machine";
         } else if (leader != self && ofLeader.voters().isEmpty()) {
             return "";
         }

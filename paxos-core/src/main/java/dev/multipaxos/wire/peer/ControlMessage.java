@@ -7,6 +7,7 @@ import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.HistoryDigest;
 import dev.multipaxos.wire.ServiceId;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -348,7 +349,8 @@ public sealed interface ControlMessage {
          * @param cannotVote whether the process itself stores no further values until a fault has ended
          * @param voters the reachable processes that can vote, including this one; empty if leading proves that
          *     they suffice
-         * @param stalledGroups the groups in which a host cannot vote, because their state machines hang
+         * @param stalledGroups the groups in which a host cannot vote, because its replicas hang or have stopped; in
+         *     ascending order
          */
         public record Votes(boolean cannotVote, List<Integer> voters, List<Integer> stalledGroups) {
             /** The report of a healthy process, and of an earlier version. */
@@ -365,7 +367,7 @@ public sealed interface ControlMessage {
 
             /** {@return whether the process itself can vote in a group} */
             public boolean canVoteIn(int group) {
-                return !cannotVote && !stalledGroups.contains(group);
+                return !cannotVote && Collections.binarySearch(stalledGroups, group) < 0;
             }
         }
 

@@ -36,12 +36,14 @@ class StatusTextTest {
      * are not transmitted. For example, a failure is not transmitted, because a failed node does not respond to
      * requests.
      */
-    private static final Set<String> SKIPPED_SETTERS = Set.of("failure", "members", "quorums", "build");
+    private static final Set<String> SKIPPED_SETTERS = Set.of("failure", "members", "quorums", "divergence", "build");
 
     @Test
     void every_status_field_survives_a_round_trip() throws Exception {
-        NodeStatusBuilder builder =
-                NodeStatus.builder().members(List.of(1, 2, 9), true).quorums(3, 1);
+        NodeStatusBuilder builder = NodeStatus.builder()
+                .members(List.of(1, 2, 9), true)
+                .quorums(3, 1)
+                .divergence("members differ", true);
         int next = 2;
         for (Method setter : NodeStatusBuilder.class.getDeclaredMethods()) {
             if (setter.getReturnType() == NodeStatusBuilder.class && !SKIPPED_SETTERS.contains(setter.getName())) {

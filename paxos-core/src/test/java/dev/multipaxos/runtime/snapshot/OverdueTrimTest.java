@@ -128,7 +128,20 @@ class OverdueTrimTest {
         node.needed = 3;
         assertNamedWhenOverdue(node, "receives a snapshot");
         node.needed = Long.MAX_VALUE;
+        assertResumes(node);
+    }
+
+    @Test
+    void a_store_is_named_when_it_is_found_to_be_overdue_and_then_polled() throws Exception {
+        Store machine = new Store();
+        SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW, new JournalMetadata(), machine);
+        node.executeUpTo(5);
         node.grow(1_000);
+        node.grow(2_000);
+        assertThat(obstacle(node, DiskSpace.PLENTY)).isEmpty();
+        node.grow(1_000);
+        assertThat(obstacle(node, DiskSpace.PLENTY)).contains("`durableSlot`");
+        machine.durable = 5;
         assertResumes(node);
     }
 
@@ -137,7 +150,8 @@ class OverdueTrimTest {
         Store machine = new Store();
         SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW, new JournalMetadata(), machine);
         node.executeUpTo(5);
-        assertNamedWhenOverdue(node, "`durableSlot`");
+        node.grow(1_000);
+        assertThat(obstacle(node, LOW)).contains("`durableSlot`");
         node.snapshots().onDiskSpace(true);
         node.sweep();
         machine.durable = 5;

@@ -128,7 +128,8 @@ final class Assurances {
         check(
                 within(REPAIR, () -> process.isUp() && cluster.health(member).isReady()),
                 () -> claim + ", but does not become ready again");
-        if (!cluster.isWitness(member)) {
+        if (!cluster.isWitness(member) && !failures(List.of(probesAt(member))).isEmpty()) {
+            settle(); // A host may not know yet that its groups have moved or were removed.
             checkNone(failures(List.of(probesAt(member))), claim + " and is ready again");
         }
     }

@@ -39,6 +39,7 @@ final class HostRecovery {
     private static final String FILLER = "(filler)";
     private static final int HEALED_ELECTIONS = 4;
 
+    private static final int CATCH_UP_BACKOFF_ELECTIONS = 4;
     /**
      * The time within which a group must choose a command while one host is unavailable, measured in election timeouts.
      * The limit allows for two delays: the election timeout may have grown eightfold, and a node that fetches a
@@ -108,6 +109,17 @@ final class HostRecovery {
      */
     void checkAllChoose(boolean proposesImmediately) {
         checkChoose("every group chooses a command", group -> true, proposesImmediately, HEALED_ELECTIONS);
+    }
+
+    /**
+     * Works like {@link #checkAllChoose} after the frozen phase, in which the backoff of catch-up reaches its limit.
+     */
+    void checkAllChooseAfterLongFaults(boolean proposesImmediately) {
+        checkChoose(
+                "every group chooses a command",
+                group -> true,
+                proposesImmediately,
+                HEALED_ELECTIONS + CATCH_UP_BACKOFF_ELECTIONS);
     }
 
     /**
@@ -230,6 +242,7 @@ final class HostRecovery {
                 "all members have caught up, and all groups are quiescent and silent",
                 limit,
                 () -> {
+                    waiting.removeIf(one -> world.catalog().group(one.group.id()) == null); // by a late removal
                     Set<String> awake = new HashSet<>();
                     world.up()
                             .forEach(host -> host.runtime().groups().stream()

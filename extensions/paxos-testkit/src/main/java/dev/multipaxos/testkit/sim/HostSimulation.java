@@ -69,7 +69,7 @@ final class HostSimulation implements SimulationRun {
             cancelThrows();
             assurances.checkFrozen(freeze);
         }
-        recover(freeze != null ? assurances::checkHealed : () -> {});
+        recover(freeze != null ? assurances : null);
         world.checkHistories(seed % NodeSimulation.BLIND_SEARCHES == 0 && swarm.groups() < HostSwarm.MANY_GROUPS);
         return world.result(seed, world.witness.choices());
     }
@@ -91,14 +91,18 @@ final class HostSimulation implements SimulationRun {
                 .forEach(machine -> machine.throwsNext = false);
     }
 
-    private void recover(Runnable checkHealth) {
+    private void recover(@Nullable Assurances frozen) {
         HostRecovery recovery = new HostRecovery(world);
         recovery.heal();
         if (world.random.nextInt(3) == 0 && swarm.hosts() >= HostSwarm.REPLICAS) {
             recovery.checkMajoritiesChoose(world.host(swarm.lossyHost()));
             recovery.heal();
         }
-        recovery.checkAllChoose(world.random.nextBoolean());
+        if (frozen == null) {
+            recovery.checkAllChoose(world.random.nextBoolean());
+        } else {
+            recovery.checkAllChooseAfterLongFaults(world.random.nextBoolean());
+        }
         world.await(
                 "every remote client is served",
                 world.elections(CLIENT_ELECTIONS),
@@ -107,7 +111,9 @@ final class HostSimulation implements SimulationRun {
         recovery.settle();
         recovery.checkAllQuiescent();
         recovery.checkAllServePromptly();
-        checkHealth.run();
+        if (frozen != null) {
+            frozen.checkHealed();
+        }
         recovery.checkJournalsAreShort();
         recovery.checkAllResume();
     }

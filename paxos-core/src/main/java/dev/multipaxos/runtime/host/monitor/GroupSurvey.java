@@ -8,6 +8,7 @@ import dev.multipaxos.HostStatus.AffectedGroups;
 import dev.multipaxos.HostStatus.ReplicaSet;
 import dev.multipaxos.NodeHealth.Reason;
 import dev.multipaxos.NodeStatus;
+import dev.multipaxos.PaxosException;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.runtime.divergence.Disagreement;
 import dev.multipaxos.runtime.metadata.GroupMetadata;
@@ -191,9 +192,12 @@ public final class GroupSurvey {
         // A replica that is moving to this host has no leader until the group's leader adds it.
         boolean isArriving = status.moving() && group.entry().arriving().contains(catalog.node());
         long withoutLeader = status.leaderless().toSeconds();
-        boolean lacksLeader =
-                withoutLeader >= STALL_SECONDS || !group.commitObstacle().isEmpty();
-        flag(lacksLeader && !isArriving, Reason.GROUPS_LEADERLESS, withoutLeader, group);
+        boolean cannotCommit = !group.commitObstacle().isEmpty() && !isStalled && !lags;
+        flag(
+                cannotCommit || (withoutLeader >= STALL_SECONDS && !isArriving),
+                Reason.GROUPS_LEADERLESS,
+                withoutLeader,
+                group);
         Disagreement disagreement = group.disagreement();
         flag(!disagreement.text().isEmpty(), Reason.REPLICAS_DIFFER, disagreement.isOutvoted() ? 1 : 0, group);
     }
@@ -334,7 +338,9 @@ public final class GroupSurvey {
             case MOVES_STUCK -> "moving to hosts " + status.hosts() + " for " + amount + " s";
             default -> "";
         };
-        int most = status.failure() instanceof StoreFailedException || status.failure() instanceof StorageException
+        int most = status.failure() instanceof StoreFailedException
+                        || status.failure() instanceof StorageException
+                        || status.failure() instanceof PaxosException.StorageRefused
                 ? STORE_FAILURE_CHARS_MAX
                 : EXAMPLE_CHARS_MAX;
         return text.length() > most ? text.substring(0, most) + "…" : text;

@@ -107,6 +107,24 @@ class GroupSurveyTest {
     }
 
     @Test
+    void a_host_stays_ready_if_one_group_lags_and_the_others_are_only_briefly_behind() {
+        assertThat(survey(4, one -> one.lag = one.name.equals("g0") ? 10 : 3)
+                        .health()
+                        .isReady())
+                .isTrue();
+    }
+
+    @Test
+    void a_group_that_cannot_commit_is_not_said_to_have_no_leader() {
+        Consumer<Group> blocked = one -> one.commitObstacle = "the leader hangs";
+
+        assertThat(survey(1, blocked).health().toString())
+                .contains("1 group is unable to commit")
+                .doesNotContain("recover");
+        assertThat(reasons(blocked.andThen(one -> one.executing = 9))).containsExactly(Reason.GROUPS_HANGING);
+    }
+
+    @Test
     void an_outvoted_replica_causes_a_warning_and_is_not_counted() {
         HostStatus status = survey(1, one -> one.disagreement = new Disagreement("differs", List.of(2, 3), true));
 
@@ -190,7 +208,12 @@ class GroupSurveyTest {
         Consumer<Group> recent = opening.andThen(group -> group.age = 59);
 
         assertThat(reasons(recent)).containsExactly(Reason.GROUPS_OPENING);
-        assertThat(reasons(recent.andThen(group -> group.isRecovered = false))).isEmpty();
+        Consumer<Group> added = recent.andThen(group -> group.isRecovered = false);
+        Consumer<Group> besideAnother =
+                added.andThen(group -> group.state = group.name.equals("g0") ? State.RESTING : group.state);
+        assertThat(survey(2, besideAnother).affected()).isEmpty();
+        assertThat(reasons(added.andThen(group -> group.age = 4))).isEmpty();
+        assertThat(reasons(added)).as("no other group serves").containsExactly(Reason.GROUPS_HANGING);
         assertThat(reasons(opening)).containsExactly(Reason.GROUPS_HANGING);
     }
 

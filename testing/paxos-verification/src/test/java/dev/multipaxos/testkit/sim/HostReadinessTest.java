@@ -86,6 +86,18 @@ class HostReadinessTest {
     }
 
     @Test
+    void an_idle_leader_does_not_count_a_replica_that_has_stopped() {
+        start(3);
+        world.host(2).ledger(GROUP).throwsNext = true;
+        world.await(world.propose(1, GROUP));
+        world.pass(Duration.ofSeconds(5));
+
+        world.host(3).kill();
+
+        awaitReady(1, false);
+    }
+
+    @Test
     void no_host_is_ready_while_the_leader_checks_no_commands() {
         start(3);
         world.host(1).stall("check", Duration.ofMinutes(1));
