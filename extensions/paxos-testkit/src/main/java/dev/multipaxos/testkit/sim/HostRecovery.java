@@ -38,8 +38,6 @@ final class HostRecovery {
 
     private static final String FILLER = "(filler)";
     private static final int HEALED_ELECTIONS = 4;
-
-    private static final int CATCH_UP_BACKOFF_ELECTIONS = 4;
     /**
      * The time within which a group must choose a command while one host is unavailable, measured in election timeouts.
      * The limit allows for two delays: the election timeout may have grown eightfold, and a node that fetches a
@@ -108,18 +106,24 @@ final class HostRecovery {
      * @param proposesImmediately if false, a command is proposed only after the group has elected a leader by itself
      */
     void checkAllChoose(boolean proposesImmediately) {
-        checkChoose("every group chooses a command", group -> true, proposesImmediately, HEALED_ELECTIONS);
+        checkChoose("every group chooses a command", group -> true, proposesImmediately, elections(HEALED_ELECTIONS));
     }
 
     /**
-     * Works like {@link #checkAllChoose} after the frozen phase, in which the backoff of catch-up reaches its limit.
+     * Works like {@link #checkAllChoose} after the frozen phase. A cut link keeps the round trip that was measured
+     * before the cut, and catch-up waits that long before its first request, so the limit includes it.
      */
     void checkAllChooseAfterLongFaults(boolean proposesImmediately) {
+        long responseNanos = world.up().stream()
+                .map(host -> host.runtime().catalogNode().assembly().network().links())
+                .mapToLong(links -> links.timeoutNanosMax())
+                .max()
+                .orElse(0);
         checkChoose(
                 "every group chooses a command",
                 group -> true,
                 proposesImmediately,
-                HEALED_ELECTIONS + CATCH_UP_BACKOFF_ELECTIONS);
+                elections(HEALED_ELECTIONS).plus(onSlowestClock(Duration.ofNanos(responseNanos))));
     }
 
     /**
@@ -141,16 +145,16 @@ final class HostRecovery {
                 "every group with a majority chooses a command",
                 group -> group.hosts().size() >= 3 && !group.isMoving(),
                 world.random.nextBoolean(),
-                ONE_OUT_ELECTIONS);
+                elections(ONE_OUT_ELECTIONS));
     }
 
-    private void checkChoose(String what, Predicate<GroupEntry> must, boolean proposesImmediately, int elections) {
+    private void checkChoose(String what, Predicate<GroupEntry> must, boolean proposesImmediately, Duration limit) {
         Set<Integer> waiting = new TreeSet<>();
         groups().forEach(group -> waiting.add(group.id()));
         Map<List<Integer>, CompletableFuture<?>> calls = new HashMap<>(); // The key is (group, host).
         world.await(
                 what,
-                elections(elections),
+                limit,
                 () -> {
                     Catalog catalog = world.catalog();
                     for (int id : List.copyOf(waiting)) {
