@@ -65,6 +65,7 @@ public final class FakeCluster implements AutoCloseable {
     final List<Command> commands = new ArrayList<>();
     final Map<Long, TreeMap<Long, Bytes>> sessions = new HashMap<>();
     public final Map<Integer, Member> members = new ConcurrentSkipListMap<>();
+    private final Map<Long, Long> acknowledgedBelow = new HashMap<>(); // The key is the session.
     private final Random random = new Random(3);
     private long nextSession = 1 << 20;
     volatile int leader = 1;
@@ -149,6 +150,10 @@ public final class FakeCluster implements AutoCloseable {
 
     synchronized List<String> executed() {
         return List.copyOf(executed);
+    }
+
+    synchronized List<Command> commands() {
+        return List.copyOf(commands);
     }
 
     synchronized int sessionCount() {
@@ -243,7 +248,9 @@ public final class FakeCluster implements AutoCloseable {
                 List<Result> results = new ArrayList<>();
                 Commands.forEach(submit.commands(), command -> {
                     commands.add(command);
-                    results.add(run(command));
+                    if (!isAcknowledged(command)) {
+                        results.add(run(command));
+                    }
                 });
                 answer(connection, results);
             } else if (message instanceof ClientMessage.Query query) {
@@ -261,6 +268,12 @@ public final class FakeCluster implements AutoCloseable {
                     send(connection, new ClientMessage.QueryResult(query.id(), Status.OK, answer));
                 }
             }
+        }
+
+        /** Returns whether this is a late copy of a command whose result the client already has. */
+        private boolean isAcknowledged(Command command) {
+            return command.kind() == Command.Kind.APPLY
+                    && command.sequence() < acknowledgedBelow.getOrDefault(command.session(), 0L);
         }
 
         private Result run(Command command) {
@@ -293,6 +306,7 @@ public final class FakeCluster implements AutoCloseable {
             if (command.payload().toUtf8().equals("nonsense")) {
                 return new Result(session, command.sequence(), Status.REFUSED, Bytes.utf8("no command"));
             }
+            acknowledgedBelow.merge(session, command.acknowledgedBelow(), Math::max);
             answers.headMap(command.acknowledgedBelow()).clear();
             answers.computeIfAbsent(command.sequence(), first -> {
                 executed.add(command.payload().toUtf8());

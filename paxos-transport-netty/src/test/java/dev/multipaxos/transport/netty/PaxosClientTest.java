@@ -117,7 +117,7 @@ class PaxosClientTest extends LeakChecked {
                 client.propose("" + i).get();
             }
         }
-        List<Command> applied = cluster.commands.stream()
+        List<Command> applied = cluster.commands().stream()
                 .filter(c -> c.kind() == Command.Kind.APPLY)
                 .toList();
         assertThat(applied).extracting(Command::sequence).containsExactly(1L, 2L, 3L, 4L, 5L);
@@ -139,7 +139,7 @@ class PaxosClientTest extends LeakChecked {
             }
             assertThat(cluster.frames - before).isLessThan(10_000);
             assertEachExecutedOnce(20_001);
-            assertThat(cluster.commands).allMatch(c -> c.sequence() - c.acknowledgedBelow() < Limits.SESSION_WINDOW);
+            assertThat(cluster.commands()).allMatch(c -> c.sequence() - c.acknowledgedBelow() < Limits.SESSION_WINDOW);
         }
     }
 
