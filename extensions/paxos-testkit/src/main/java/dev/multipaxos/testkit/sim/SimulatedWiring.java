@@ -259,10 +259,15 @@ final class SimulatedWiring implements Wiring {
                 observeLogTime(batch.stampMillis());
             }
             machine.begin(slot);
-            execution.execute(slot, value, (command, status, result) -> {
-                machine.ended(command.command(), status, result);
-                resultSink.ended(command, status, result);
-            });
+            try {
+                execution.execute(slot, value, (command, status, result) -> {
+                    machine.ended(command.command(), status, result);
+                    resultSink.ended(command, status, result);
+                });
+            } catch (SimulatedPowerLoss e) { // All commands have run, and the store may reopen at this slot.
+                invariantChecker.executed(node.id(), slot, machine.hash());
+                throw e;
+            }
             machine.end();
         };
     }
