@@ -80,6 +80,29 @@ class ReadMemoryTest {
     }
 
     @Test
+    void results_that_do_not_sort_reserve_little_more_than_a_row() throws SQLException {
+        List<Connection> readers = new ArrayList<>();
+        for (int i = 0; i < 8; i++) {
+            readers.add(readOnly(Route.LEADER));
+        }
+        for (int i = 0; i < 2_000; i++) {
+            assertThat(openResult(readers.get(i % 8), "SELECT n FROM t").next()).isTrue();
+        }
+        assertThat(health().has(NodeHealth.Reason.STORE_BLOCKED)).isFalse();
+    }
+
+    @Test
+    @Tag("slow")
+    void results_that_do_not_sort_are_refused_if_their_rows_fill_the_limit() throws SQLException {
+        Connection reader = readOnly(Route.LEADER);
+        assertState("53000", () -> {
+            for (int i = 0; i < 100; i++) {
+                openResult(reader, "SELECT zeroblob(8 << 20) FROM t");
+            }
+        });
+    }
+
+    @Test
     void a_lone_reader_has_the_largest_cache_again_after_a_burst() throws SQLException {
         for (int i = 0; i < 32; i++) {
             query(readOnly(Route.LEADER), "SELECT n FROM t");
@@ -122,7 +145,7 @@ class ReadMemoryTest {
         assertState("53000", () -> {
             while (sortKib.size() < 700) {
                 ResultSet rows =
-                        openResult(readers.get(sortKib.size() % 3), "SELECT cache_size FROM pragma_cache_size, t");
+                        openResult(readers.get(sortKib.size() % 3), "SELECT cache_size FROM pragma_cache_size, t ORDER BY n");
                 rows.next();
                 sortKib.add(Math.max(1 << 10, -rows.getLong(1)));
             }

@@ -62,6 +62,7 @@ final class ReadServer implements AutoCloseable {
     /** A query whose next row has not been returned yet. */
     private static final class OpenCursor {
         final SharedSnapshot snapshot;
+        final String sql;
         final Prepared query;
         final Statement statement;
         final Settings settings;
@@ -73,6 +74,7 @@ final class ReadServer implements AutoCloseable {
             ReadingConnection connection = snapshot.reader.connection();
             connection.resizeCache();
             this.snapshot = snapshot;
+            this.sql = sql;
             this.statement = read.getStatement();
             this.settings = read.getSettings();
             this.needsLargeStack =
@@ -238,16 +240,21 @@ final class ReadServer implements AutoCloseable {
         Result.Builder page = isFirst ? cursor.query.check(statement).toBuilder() : Result.newBuilder();
         boolean more = !isFirst || (!statement.getDescribeOnly() && cursor.query.start(statement.getArgumentsList()));
         int rowsMax = read.getFetchSize() > 0 ? read.getFetchSize() : Integer.MAX_VALUE;
+        long largestRowBytes = 0;
         for (long bytes = 0; more && bytes < PAGE_BYTES && page.getRowsCount() < rowsMax; more = cursor.query.next()) {
             if (!statement.getDiscardRows()) {
                 Row row = cursor.query.row(heap);
                 bytes += row.getSerializedSize() + 8L * row.getCellsCount();
+                largestRowBytes = Math.max(largestRowBytes, row.getSerializedSize());
                 page.addRows(row);
             }
         }
         cursor.position += page.getRowsCount();
         if (more && isFirst) {
-            cursor.reservedBytes = cursor.snapshot.reader.connection().reserveResult();
+            cursor.reservedBytes = cursor.snapshot
+                    .reader
+                    .connection()
+                    .reserveResult(cursor.sql, statement.getArgumentsList(), largestRowBytes);
         }
         return Response.newBuilder().addResults(page).setMore(more).build();
     }

@@ -5,7 +5,7 @@ import dev.multipaxos.sql.sqlite.SqlFailure;
 
 /**
  * Bounds the native memory of a member's readers and open result sets. The driver's build of SQLite keeps no memory
- * statistics, so a reader reserves its page cache, and a result set the buffer of one sort. Thread-safe.
+ * statistics, so a reader reserves its page cache, and a result set a row and at most one sort's buffer. Thread-safe.
  *
  * <p>A page cache takes at most a quarter of what remains of the first half of the limit. The eight connections that
  * {@link Readers} keeps thus get the largest cache, and the second half is left for readers with the smallest one.
@@ -15,6 +15,7 @@ final class ReadMemory {
     private static final long CONNECTION_BYTES = 192 << 10; // without its page cache
     private static final long CACHE_BYTES_MIN = 128 << 10;
     private static final long CACHE_BYTES_MAX = 32 << 20;
+    private static final long STATEMENT_BYTES = 16 << 10;
     private static final long SORT_BYTES_MIN = 1 << 20; // SQLite sorts in a buffer of the cache's size, or of this.
 
     private long reservedBytes;
@@ -37,14 +38,14 @@ final class ReadMemory {
         }
 
         /**
-         * Reserves the memory of an open result set, and returns its size. The size does not depend on the query,
-         * because a worst case for the query could exceed the limit on an idle member.
+         * Reserves the memory of an open result set, and returns its size. It covers only one sort, because the
+         * worst case of a query could exceed the limit on an idle member.
          *
          * @throws SqlFailure if it would exceed the limit
          */
-        long reserveResult() {
+        long reserveResult(long rowBytes, boolean sorts) {
             synchronized (ReadMemory.this) {
-                long size = Math.max(SORT_BYTES_MIN, cacheBytes);
+                long size = Math.max(STATEMENT_BYTES + rowBytes, sorts ? Math.max(SORT_BYTES_MIN, cacheBytes) : 0);
                 reserve(size);
                 return size;
             }

@@ -1,5 +1,6 @@
 package dev.multipaxos.sql.store;
 
+import dev.multipaxos.sql.proto.SqlProto.Cell;
 import dev.multipaxos.sql.proto.SqlProto.Settings;
 import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.sqlite.HeapBudget;
@@ -48,6 +49,7 @@ public final class ReadingConnection extends JDBC4Connection {
     private static final int PRUNE_AT_MIN = 256;
     private static final Pattern QUERY =
             Pattern.compile("(?is)(?:\\s++|--[^\\n]*+|/\\*.*?\\*/)*+(?:SELECT|WITH|VALUES)\\b");
+    private static final List<String> SORT_OPCODES = List.of("SorterOpen", "OpenEphemeral", "OpenAutoindex");
     private static final StackWalker STACK = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
 
     private final @Nullable List<Statement> lent = new ArrayList<>(); // guarded by itself; null during super(...)
@@ -142,11 +144,23 @@ public final class ReadingConnection extends JDBC4Connection {
     /**
      * Reserves native memory for a result set that stays open, until {@link #release}.
      *
+     * @param rowBytes the size of the largest row that the query has returned
      * @return the reserved bytes
      * @throws SqlFailure if the member's limit would be exceeded
      */
-    public long reserveResult() {
-        return memory.reserveResult();
+    public long reserveResult(String query, List<Cell> arguments, long rowBytes) throws SQLException {
+        return memory.reserveResult(rowBytes, QUERY.matcher(query).lookingAt() && sorts(query, arguments));
+    }
+
+    /** {@return whether SQLite's program for a query has a sorter or a temporary table} */
+    private boolean sorts(String query, List<Cell> arguments) throws SQLException {
+        try (Prepared program = ownQuery("EXPLAIN " + query)) {
+            boolean more = program.start(arguments);
+            while (more && !SORT_OPCODES.contains(program.row().getCells(1).getText())) {
+                more = program.next();
+            }
+            return more;
+        }
     }
 
     public void release(long reservedBytes) {
