@@ -24,6 +24,7 @@ import dev.multipaxos.runtime.leadership.AdmissionControl;
 import dev.multipaxos.runtime.leadership.FitnessReports;
 import dev.multipaxos.runtime.leadership.LeaderFitness;
 import dev.multipaxos.runtime.leadership.Leadership;
+import dev.multipaxos.runtime.leadership.VoteObstacles;
 import dev.multipaxos.runtime.leadership.SlowdownDetector;
 import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.Driver;
@@ -142,6 +143,7 @@ public final class GroupAssembly {
                 calls.clients,
                 leader.leadership,
                 leader.admissionControl,
+                leader.voteObstacles,
                 leader.fitness,
                 leader.slowdowns,
                 leader.failover,
@@ -300,6 +302,10 @@ public final class GroupAssembly {
 
     public AdmissionControl admissionControl() {
         return parts.admissionControl();
+    }
+
+    public VoteObstacles voteObstacles() {
+        return parts.voteObstacles();
     }
 
     public FitnessReports fitnessReports() {

@@ -9,6 +9,7 @@ import dev.multipaxos.runtime.leadership.FitnessReports;
 import dev.multipaxos.runtime.leadership.LeaderFitness;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.leadership.SlowdownDetector;
+import dev.multipaxos.runtime.leadership.VoteObstacles;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.PeerNetwork;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class LeadershipAssembly {
     final Leadership leadership;
     final AdmissionControl admissionControl;
+    final VoteObstacles voteObstacles;
     final LeaderFitness fitness;
     final @Nullable SlowdownDetector slowdowns; // null in a hosted group
     final FastFailover failover;
@@ -62,7 +64,6 @@ final class LeadershipAssembly {
                         driver,
                         storage,
                         apply.applier,
-                        apply.check,
                         calls.batcher,
                         apply.proposals,
                         calls.clients,
@@ -73,6 +74,8 @@ final class LeadershipAssembly {
                         network),
                 leadership,
                 clock);
+        voteObstacles =
+                new VoteObstacles(replica, leadership, admissionControl, apply.applier.stall(), apply.check, reports);
         fitness =
                 new LeaderFitness(replica, network.addresses(), leadership, admissionControl::isBehind, reports, clock);
         slowdowns = environment.isHosted()

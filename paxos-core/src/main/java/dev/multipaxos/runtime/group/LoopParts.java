@@ -21,6 +21,7 @@ import dev.multipaxos.runtime.leadership.FastFailover;
 import dev.multipaxos.runtime.leadership.LeaderFitness;
 import dev.multipaxos.runtime.leadership.Leadership;
 import dev.multipaxos.runtime.leadership.SlowdownDetector;
+import dev.multipaxos.runtime.leadership.VoteObstacles;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.TurnClock;
@@ -63,6 +64,7 @@ record LoopParts(
         ClientService clients,
         Leadership leadership,
         AdmissionControl admissionControl,
+        VoteObstacles voteObstacles,
         LeaderFitness leaderFitness,
         @Nullable SlowdownDetector slowdowns,
         FastFailover failover,

@@ -331,7 +331,7 @@ final class PeerMessageDispatcher implements PeerFrames {
             }
         } else {
             Quorums quorums = replica.register().members().quorums();
-            boolean cannotVote = admissionControl.cannotVote(clock.nowNanos());
+            boolean cannotVote = parts.voteObstacles().cannotVote(clock.nowNanos());
             ControlMessage.Probe.Votes votes = links.votes().report(self, cannotVote, quorums);
             long writeNanos = parts.storage().writingNanos();
             parts.network()

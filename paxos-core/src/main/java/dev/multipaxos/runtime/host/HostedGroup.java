@@ -263,7 +263,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         reportStalled(
                 now == null
                         ? failure != null
-                        : now.node().assembly().admissionControl().isStalled(loop.nowNanos()));
+                        : now.node().assembly().voteObstacles().isStalled(loop.nowNanos()));
     }
 
     /** Lets the other hosts know whether this replica can vote. A quiescent group would not notice that by itself. */

@@ -3,17 +3,13 @@ package dev.multipaxos.runtime.leadership;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.core.Input;
-import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Replica;
-import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.calls.Batcher;
 import dev.multipaxos.runtime.calls.ClientService;
-import dev.multipaxos.runtime.calls.CommandCheck;
 import dev.multipaxos.runtime.calls.PendingProposals;
 import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.Applier;
-import dev.multipaxos.runtime.execution.ApplyStall;
 import dev.multipaxos.runtime.journal.DiskSpaceMonitor;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.loop.Driver;
@@ -36,7 +32,6 @@ public final class AdmissionControl {
             Driver driver,
             JournalQueue storage,
             Applier apply,
-            CommandCheck check,
             Batcher batcher,
             PendingProposals proposals,
             ClientService clients,
@@ -103,60 +98,6 @@ public final class AdmissionControl {
                 || parts.environment().isBehind(parts.apply().backlogBytes());
     }
 
-    /** {@return whether this node stores no further values until a fault has ended} A backlog alone does not count. */
-    public boolean cannotVote(long nowNanos) {
-        return isDiskFull() || parts.fitness().machine().writingNanos() >= hangNanos || isStalled(nowNanos);
-    }
-
-    /**
-     * {@return whether this replica holds up the log, because application code hangs, it has lost a vote, or it is too
-     * far behind} A follower that hangs votes until its memory is full.
-     */
-    public boolean isStalled(long nowNanos) {
-        ApplyStall stall = parts.apply().stall();
-        boolean applyHangs = stall.waitingNanos(nowNanos) >= ApplyStall.HANG_NANOS;
-        // A follower's log also fills while it waits for a restore, although no slot waits for the state machine.
-        boolean isBusy = applyHangs || stall.runningNanos(nowNanos) >= ApplyStall.HANG_NANOS;
-        if (hasUndecidedLoss()) {
-            return true;
-        }
-        return leadership.isLeading()
-                ? applyHangs || parts.check().hangs(nowNanos) || isStillCatchingUp()
-                : isOutsideLog() || (isBusy && (isBehind() || !hasRoomInLog()));
-    }
-
-    /**
-     * {@return whether this replica has lost its vote in the next slot, and an election has not decided that slot} A
-     * leader whose quorum includes this replica cannot finish phase 1.
-     */
-    private boolean hasUndecidedLoss() {
-        Replica replica = parts.replica();
-        return replica.chosenUpTo() <= leadership.chosenAtElection() && replica.isUnknown(replica.chosenUpTo() + 1);
-    }
-
-    /** A new leader fetches the chosen slots that it lacks before it proposes. That usually takes one round trip. */
-    private boolean isStillCatchingUp() {
-        Replica replica = parts.replica();
-        return replica.knownUpTo() > replica.chosenUpTo() && parts.fitness().lagNanos() >= ApplyStall.HANG_NANOS;
-    }
-
-    /** {@return whether the leader's next slot is beyond the slots that this replica can hold before it catches up} */
-    private boolean isOutsideLog() {
-        Replica replica = parts.replica();
-        return replica.knownUpTo() > replica.top() && !replica.wouldStore(proposal(replica.knownUpTo() + 1));
-    }
-
-    private boolean hasRoomInLog() {
-        Replica replica = parts.replica();
-        Message.Accept next = proposal(Math.max(replica.top(), replica.knownUpTo()) + 1);
-        return replica.wouldStore(next) && !replica.isTooFullFor(next);
-    }
-
-    private Message.Accept proposal(long slot) {
-        Replica replica = parts.replica();
-        return new Message.Accept(replica.promised(), slot, Value.NO_OP, replica.knownUpTo());
-    }
-
     /** {@return whether this node must not propose values now} */
     public boolean holdsProposals(long nowNanos) {
         return parts.fitness().holdsProposals()
@@ -172,6 +113,10 @@ public final class AdmissionControl {
     /** {@return whether the disk is too full for more commands} */
     public boolean isDiskFull() {
         return room.isShort();
+    }
+
+    boolean isDiskHanging() {
+        return parts.fitness().machine().writingNanos() >= hangNanos;
     }
 
     /** {@return the exception for a command that is rejected because the disk is full} */
