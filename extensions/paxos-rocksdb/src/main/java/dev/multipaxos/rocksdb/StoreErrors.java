@@ -2,6 +2,7 @@ package dev.multipaxos.rocksdb;
 
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.util.FileErrors;
+import dev.multipaxos.util.FileErrors.Lack;
 import java.util.stream.Stream;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
@@ -68,6 +69,7 @@ final class StoreErrors {
     private static String explain(RocksDBException error) {
         String text = String.valueOf(error.getMessage());
         Status.Code code = code(error);
+        Lack lack = FileErrors.lack(error);
         String rebuild = "move that directory away, keep the data directory of the node or host, and restart this"
                 + " member: it fetches the state from the others. Keep the others running, and delete nothing until"
                 + " this member is ready. If no other member has the data, put the lost files back or restore a backup";
@@ -75,12 +77,12 @@ final class StoreErrors {
         // corruption.
         if (isDiskFull(text)) {
             return "cannot write, because its disk is full. Free space or enlarge the volume, and restart this member. Do not delete files of the store. The journal has all unflushed commands";
-        } else if (text.contains("Too many open files")) {
-            return "has run out of file descriptors. " + FileErrors.RAISE_LIMIT;
-        } else if (FileErrors.isProcessLimit(error)) {
-            return "has run out of memory. " + FileErrors.RAISE_MEMORY;
+        } else if (lack == Lack.DESCRIPTORS) {
+            return "has run out of file descriptors. " + lack.remedy();
+        } else if (lack == Lack.MEMORY) {
+            return "has run out of memory. " + lack.remedy();
         } else if (isNotWritable(text)) {
-            return "is not writable. " + FileErrors.CORRECT_PERMISSIONS;
+            return "is not writable. " + Lack.PERMISSION.remedy();
         } else if (isLocked(error)) {
             return IN_USE;
         } else if (code == Status.Code.NotSupported || text.contains("format_version")) {

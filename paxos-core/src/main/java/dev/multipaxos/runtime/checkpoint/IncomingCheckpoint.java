@@ -8,6 +8,7 @@ import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.util.Directories;
+import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.util.OwnerOnly;
 import dev.multipaxos.wire.stored.CheckpointManifest;
 import java.io.FileOutputStream;
@@ -140,6 +141,9 @@ public final class IncomingCheckpoint implements SnapshotStore.Writer {
             }
             return head;
         } catch (IOException e) {
+            if (FileErrors.isProcessLimit(e)) {
+                throw failed(e);
+            }
             throw new StorageException(
                     StorageException.Code.DAMAGED,
                     "the snapshot of slot " + id.slot() + " cannot be used: " + e.getMessage()
@@ -221,10 +225,11 @@ public final class IncomingCheckpoint implements SnapshotStore.Writer {
     /** Deletes the files. They may have filled the disk, and they cannot be trusted after a failed fsync. */
     private StoreFailedException failed(IOException cause) {
         layout.delete();
+        String usual = "It needs up to " + id.bytes()
+                + " bytes beside the current store. Free that space or repair the disk, and restart this member";
         return new StoreFailedException(
                 "the checkpoint of slot " + id.slot() + " cannot be stored in " + layout.root() + ": " + cause
-                        + ". It needs up to " + id.bytes()
-                        + " bytes beside the current store. Free that space or repair the disk, and restart this member. The store is unchanged",
+                        + ". " + FileErrors.remedy(cause, usual) + ". The store is unchanged",
                 cause);
     }
 }

@@ -85,8 +85,7 @@ public final class SnapshotInput extends InputStream {
     }
 
     /** {@return the last read failure, even if the caller swallowed or wrapped it; null if no read has failed} */
-    @Nullable
-    StorageException failure() {
+    public @Nullable StorageException failure() {
         return failure;
     }
 

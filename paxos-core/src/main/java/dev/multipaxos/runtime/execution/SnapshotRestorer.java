@@ -147,7 +147,7 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
                 throw refusal;
             }
             String message = "the state machine has read only a part of the snapshot of slot " + header.slot()
-                    + ", because the disk failed: " + failure.getMessage() + ". Start the node again";
+                    + ", because a read failed: " + failure.getMessage() + ". Start the node again";
             throw new UncheckedIOException(message, new StorageException(failure.code(), message, e));
         }
     }

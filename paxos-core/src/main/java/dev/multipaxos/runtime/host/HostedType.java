@@ -31,6 +31,7 @@ import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.runtime.startup.MemberStart;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.stored.SnapshotCodec;
@@ -197,12 +198,13 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
      * for a state machine with its own store, because such a state machine recovers from its store and needs no
      * snapshot on this host.
      *
-     * @throws StorageException if the snapshot cannot be restored
+     * @throws StorageException if the snapshot cannot be read or restored
      */
     void verify(String name, SnapshotStore.Reader snapshot) throws StorageException {
         if (type.isStored() || host.settings().isWitness() || verificationsLeft.get() <= 0) {
             return;
         }
+        SnapshotInput in = new SnapshotInput(snapshot);
         try {
             NodeIdentity self = host.catalogNode().identity();
             Execution<C, R> scratch = new Execution<>(
@@ -212,7 +214,6 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
                     new Sessions(SessionRules.STANDARD),
                     new ClusterFeatureLevels(self.node(), self.levels()),
                     new ChosenMembers(Configuration.majority(self.node())));
-            SnapshotInput in = new SnapshotInput(snapshot);
             SnapshotPart.Header header = SnapshotCodec.readHeader(in);
             SnapshotCodec.readConfiguration(in);
             scratch.restore(header, in);
@@ -221,6 +222,13 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
             }
             verificationsLeft.decrementAndGet();
         } catch (IOException | RuntimeException e) {
+            StorageException unread = in.failure();
+            if (unread != null) {
+                throw unread;
+            } else if (FileErrors.isProcessLimit(e)) {
+                throw new StorageException(
+                        StorageException.Code.IO_FAILED, "the snapshot cannot be checked: " + FileErrors.explain(e), e);
+            }
             verificationsLeft.set(Integer.MAX_VALUE); // From now on, verify every snapshot of this type.
             throw new StorageException(
                     StorageException.Code.DAMAGED,

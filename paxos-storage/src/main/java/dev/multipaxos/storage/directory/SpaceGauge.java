@@ -157,7 +157,7 @@ public final class SpaceGauge {
 
     /** Records why a file could not be created. More space does not help against some errors. */
     synchronized void creationFailed(Throwable cause) {
-        obstacle = FileErrors.remedy(cause, "").isEmpty() ? "" : FileErrors.explain(cause);
+        obstacle = FileErrors.lack(cause) == null ? "" : FileErrors.explain(cause);
     }
 
     private Level level(long usable) {

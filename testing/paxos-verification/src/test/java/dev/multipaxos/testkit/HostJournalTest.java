@@ -191,4 +191,27 @@ class HostJournalTest {
 
         assertThat(hosts.get(1).group(type, "unflushed").propose(0L).join()).isEqualTo(42);
     }
+
+    @Test
+    @Tag("slow")
+    void the_check_of_a_snapshot_does_not_blame_restore_for_a_lack_of_descriptors() {
+        GroupType<Last, String, String> type = GroupType.of(
+                "last",
+                name -> new Last() {
+                    @Override
+                    public void restore(InputStream in) throws IOException {
+                        throw new IOException("Too many open files");
+                    }
+                },
+                Codec.utf8(),
+                Codec.utf8());
+        hosts.settings = host -> host.types(type);
+        hosts.start(1, 2, 3);
+        PaxosGroup<Last, String, String> group = hosts.get(1).create(type, "g").join();
+        group.propose("a").join();
+
+        assertThatThrownBy(() -> group.snapshot().join())
+                .hasStackTraceContaining("ulimit -n")
+                .hasMessageNotContaining("`writeTo`");
+    }
 }
