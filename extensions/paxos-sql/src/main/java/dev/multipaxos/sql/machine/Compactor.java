@@ -183,7 +183,7 @@ final class Compactor implements AutoCloseable {
         if (policy.needsMeasuring(quiet, System.nanoTime())) {
             measure(current);
         }
-        PageUsage usage = policy.due(checkpoints.pinnedBytes(), System.nanoTime());
+        PageUsage usage = policy.due(checkpoints.pins().pinnedBytes(), System.nanoTime());
         if (usage != null) {
             long usableBytes = files.usableBytes();
             long floorBytes = RebuildPolicy.floorBytes(usableBytes, files.reservedBytes());

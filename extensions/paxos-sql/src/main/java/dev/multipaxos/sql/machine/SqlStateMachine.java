@@ -143,7 +143,7 @@ public final class SqlStateMachine
                 ? List.of()
                 : Stream.of(
                                 sequencer().blocker(),
-                                open.checkpoints().blocker(),
+                                open.checkpoints().pins().blocker(),
                                 open.readers().memoryShortage())
                         .flatMap(Optional::stream)
                         .toList();

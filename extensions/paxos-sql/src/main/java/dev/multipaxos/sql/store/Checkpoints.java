@@ -10,8 +10,6 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
@@ -24,12 +22,8 @@ import org.slf4j.Logger;
  * write-ahead log (WAL) has been synced after its commit. The WAL is then checkpointed into the database file, as far
  * as the open readers allow. The background thread never takes SQLite's write lock, so truncating a long WAL is left to
  * the apply thread. A short WAL is truncated too, when writes pause or once a minute, because its old frames hold
- * deleted values. On a disk that is nearly full, it is truncated every second.
- *
- * <p>A truncation needs a moment without readers, which overlapping readers never leave. Once a minute, and whenever
- * the WAL has grown by {@link #WAL_BYTES_MAX}, a truncation is therefore <i>overdue</i>: new readers are held back
- * until the open ones have ended. The apply thread must not wait for that, because it passes on the requests that end
- * remote readers. If a reader outlasts the wait, the WAL is <i>pinned</i>.
+ * deleted values. On a disk that is nearly full, it is truncated every second. {@link WalPins} deals with
+ * readers that are in the way.
  *
  * <p>A failed fsync is final. The operating system may have dropped the pages, and the next fsync would still report
  * success.
@@ -37,7 +31,6 @@ import org.slf4j.Logger;
 public final class Checkpoints {
     private static final Logger LOG = OneLineLog.of(Checkpoints.class);
     public static final long INTERVAL_NANOS = 1_000_000_000L;
-    private static final long WAL_BYTES_MAX = 64 << 20; // the size above which the WAL is truncated
     // The apply thread postpones truncating the WAL if at least this many pages remain to be copied.
     private static final long PAGES_LEFT = 1 << 10;
     // How many times in a row a truncation may be postponed so that the background thread can catch up.
@@ -46,11 +39,8 @@ public final class Checkpoints {
     private static final long PAGES_LEFT_MAX = 16 << 10;
     // A very long WAL is shortened by this much at a time, because freeing gigabytes blocks the caller for seconds.
     private static final long SLICE_BYTES = 128 << 20;
-    private static final long STALE_NANOS = 60_000_000_000L; // how long old frames stay in a short WAL
     // A truncation waits this long for open readers, most of which are short.
     private static final int READERS_MILLIS = 20;
-    // How long new readers are held back for an overdue truncation.
-    private static final Duration HOLD_BACK = Duration.ofMillis(500);
 
     /** Receives requests for the apply thread, which may be idle. The methods must not block. */
     public interface Listener {
@@ -62,11 +52,10 @@ public final class Checkpoints {
         void syncFailed();
     }
 
-    private record PinnedWal(Path file, long bytes) {}
-
     private final long intervalNanos;
     private final CrashPoints crashPoints;
     private final Readers readers;
+    private final WalPins pins;
     private final BooleanSupplier isLost; // whether the path no longer leads to the open files
     private final Listener listener;
     private final Thread thread = new Thread(this::run, "paxos-sql-checkpoint");
@@ -78,10 +67,6 @@ public final class Checkpoints {
     private volatile boolean isLong; // whether the WAL should be truncated
     private volatile boolean isStale; // whether the WAL should be truncated even if it is short
     private volatile boolean isBlocked; // whether a reader prevented the last truncation
-    private volatile boolean isPinned; // whether a reader prevents an overdue truncation
-    private volatile long truncatedNanos = System.nanoTime(); // the time of the last success or overdue attempt
-    private volatile long truncatedBytes; // the size of the WAL at that time
-    private volatile @Nullable PinnedWal replaced; // the pinned WAL of the previous file, which its readers still keep
     private volatile boolean isLagging;
     private volatile boolean closed;
     // The database file. It cannot change during a checkpoint, which holds this object's lock.
@@ -101,6 +86,7 @@ public final class Checkpoints {
         this.file = file;
         this.committed = slot;
         this.readers = readers;
+        this.pins = new WalPins(readers, this::file);
         this.isLost = isLost;
         this.listener = listener;
         this.crashPoints = crashPoints;
@@ -129,37 +115,11 @@ public final class Checkpoints {
 
     /** {@return whether a long reader keeps the checkpoints from copying many pages of the WAL} */
     public boolean lagsBehindLongReader() {
-        return isLagging && (isPinned || hasLongReader());
+        return isLagging && (pins.isPinned() || pins.hasLongReader());
     }
 
-    /** {@return whether a reader has already been open for longer than new ones would be held back} */
-    private boolean hasLongReader() {
-        return readers.oldest(file).orElse(Duration.ZERO).compareTo(HOLD_BACK) >= 0;
-    }
-
-    /** {@return the size of the WAL if it is long, and readers keep it from being truncated; otherwise 0} */
-    public long pinnedBytes() {
-        long bytes = isPinned ? WalFile.bytes(file) : 0;
-        return bytes > WAL_BYTES_MAX ? bytes : 0;
-    }
-
-    /** {@return a description of the long WAL that readers keep from shrinking; empty if there is none} */
-    public Optional<String> blocker() {
-        PinnedWal wal = new PinnedWal(file, pinnedBytes());
-        PinnedWal earlier = replaced;
-        if (wal.bytes() == 0
-                && earlier != null
-                && readers.oldest(earlier.file()).isPresent()) {
-            wal = earlier;
-        }
-        return wal.bytes() == 0
-                ? Optional.empty()
-                : Optional.of("SQLite's write-ahead log (WAL) " + wal.file() + "-wal has " + (wal.bytes() >> 20)
-                        + " MiB and cannot shrink, because "
-                        + readers.oldest(wal.file())
-                                .map(age ->
-                                        "reads keep using it; the oldest has been open for " + age.toSeconds() + " s")
-                                .orElse("a read of the library or of another process uses it"));
+    public WalPins pins() {
+        return pins;
     }
 
     /** {@return roughly how many pages the checkpoints have copied from the WAL since the start} */
@@ -179,15 +139,13 @@ public final class Checkpoints {
 
     /** Switches to a new database file, which is already synced. */
     public synchronized void become(Path next, long slot) {
-        long pinnedBytes = pinnedBytes();
-        replaced = pinnedBytes > 0 ? new PinnedWal(file, pinnedBytes) : replaced;
+        pins.beforeReplacement();
         file = next;
         committed = slot;
         durable = slot;
         isLong = false;
         isBlocked = false;
-        onAttempt(false);
-        readers.admit();
+        pins.onTruncated();
     }
 
     private void run() {
@@ -202,7 +160,7 @@ public final class Checkpoints {
                 long bytes = WalFile.bytes(file);
                 isStale = bytes > 0
                         && ((idle && !isBlocked) || bytes > file.toFile().getUsableSpace() / 16);
-                if (!idle || isStale || isLagging || bytes > WAL_BYTES_MAX || isOverdue()) {
+                if (!idle || isStale || isLagging || bytes > WalPins.WAL_BYTES_MAX || pins.isOverdue()) {
                     checkpoint();
                 }
             }
@@ -231,8 +189,8 @@ public final class Checkpoints {
                 long left = pagesLeft(connection, "PASSIVE");
                 writtenPages.addAndGet(Math.max(0, backlog - left)); // The next checkpoint finds the others again.
                 isLagging = left >= PAGES_LEFT;
-                isLong = !isLagging && (isStale || WalFile.bytes(file) > WAL_BYTES_MAX);
-                if (isOverdue()) {
+                isLong = !isLagging && (isStale || WalFile.bytes(file) > WalPins.WAL_BYTES_MAX);
+                if (pins.isOverdue()) {
                     onOverdue(left, hasCommitted);
                 }
             }
@@ -250,43 +208,22 @@ public final class Checkpoints {
         }
     }
 
-    private boolean isOverdue() {
-        long bytes = WalFile.bytes(file);
-        return bytes > truncatedBytes + WAL_BYTES_MAX
-                || (bytes > 0 && System.nanoTime() - truncatedNanos > STALE_NANOS);
-    }
-
     /**
      * Requests a truncation, and holds new readers back if the open ones have already been in the way. That helps only
      * while commits continue. New readers of an idle database do not use the WAL, and a long transaction prevents the
      * truncation by itself.
      */
     private void onOverdue(long pagesLeft, boolean hasCommitted) {
-        if (pagesLeft >= PAGES_LEFT_MAX || hasLongReader()) {
-            isPinned = true;
-        } else if (hasCommitted
-                && (isLagging || isBlocked)
-                && readers.oldest(file).isPresent()) {
-            readers.holdBack(
-                    HOLD_BACK,
-                    this::requestTruncation,
-                    () -> onAttempt(readers.oldest(file).isPresent()));
-            isLong = readers.oldest(file).isEmpty();
+        if (pagesLeft >= PAGES_LEFT_MAX || pins.hasLongReader()) {
+            pins.pin();
         } else {
-            isLong = true;
+            isLong = !(hasCommitted && (isLagging || isBlocked)) || pins.holdBackReaders(this::requestTruncation);
         }
     }
 
     private void requestTruncation() {
         isLong = true;
         listener.logIsLong();
-    }
-
-    /** Records the end of a truncation, or of an overdue attempt. */
-    private void onAttempt(boolean isStillPinned) {
-        isPinned = isStillPinned;
-        truncatedNanos = System.nanoTime();
-        truncatedBytes = WalFile.bytes(file);
     }
 
     /** {@return how many pages of the WAL are not in the database file yet} */
@@ -330,13 +267,10 @@ public final class Checkpoints {
                 isBlocked = bytes > 2 * SLICE_BYTES
                         ? !shorten(writer, bytes - SLICE_BYTES)
                         : Connections.number(writer, "PRAGMA wal_checkpoint(TRUNCATE)") != 0;
-                if (!isBlocked) {
-                    onAttempt(false);
-                    readers.admit();
-                } else if (isOverdue()
-                        && readers.oldest(file).isEmpty()
-                        && readers.admission().isDone()) {
-                    onAttempt(true); // The reader belongs to another process, or to a rebuild.
+                if (isBlocked) {
+                    pins.onBlocked();
+                } else {
+                    pins.onTruncated();
                 }
             } finally {
                 Connections.run(writer, "PRAGMA busy_timeout=" + Connections.BUSY_MILLIS);
