@@ -232,7 +232,6 @@ public final class Replica {
      * @throws InvariantViolation if the input reveals a violated invariant
      */
     public void handle(Input input, Effects effects) {
-        // Each test loads a class, so the inputs of a start come first; see decision 99.
         if (input instanceof Input.Received received) {
             if (members.admits(received.from(), received.storage())) {
                 received.message().deliverTo(receiver, received.from(), effects);

@@ -1,7 +1,5 @@
 package dev.multipaxos.wire;
 
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The last known address of a node, and the attributes that it announced. The address is only a hint: the node that
@@ -60,22 +58,5 @@ public record Contact(int node, String address, long bootCount, int priority, Ki
                         && known.kind == Kind.UNKNOWN
                         && kind != Kind.UNKNOWN
                         && address.equals(known.address));
-    }
-
-    // A starting member calls this method, and the generated one is slow to link (docs/decisions/0099).
-    @Override
-    public boolean equals(@Nullable Object other) {
-        return other instanceof Contact that
-                && node == that.node
-                && address.equals(that.address)
-                && bootCount == that.bootCount
-                && priority == that.priority
-                && kind == that.kind
-                && zone.equals(that.zone);
-    }
-
-    @Override
-    public int hashCode() {
-        return Objects.hash(node, address, bootCount, priority, kind, zone);
     }
 }

@@ -4,7 +4,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.proto.MetadataProto;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A hash of the values that a member has executed in a range of slots. Two digests can be compared if their ranges are
@@ -16,17 +15,6 @@ import org.jspecify.annotations.Nullable;
 public record HistoryDigest(long from, long upTo, long hash) {
     /** Takes the place of the digest in a message of an earlier version. */
     public static final HistoryDigest NONE = new HistoryDigest(0, 0, 0);
-
-    // The generated methods would be linked when a member first connects; see decision 99.
-    @Override
-    public boolean equals(@Nullable Object other) {
-        return other instanceof HistoryDigest that && from == that.from && upTo == that.upTo && hash == that.hash;
-    }
-
-    @Override
-    public int hashCode() {
-        return Long.hashCode(hash + upTo);
-    }
 
     /** {@return a group's stored metadata, extended by this digest} Earlier versions ignore the digest. */
     public Bytes appendTo(Bytes metadata) {

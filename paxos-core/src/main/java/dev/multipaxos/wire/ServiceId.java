@@ -18,16 +18,4 @@ public record ServiceId(String name) {
     public static ServiceId ofFeedField(Bytes request) {
         return request.length() > 0 && request.array()[request.offset()] == LOCK_CALL_TAG ? LOCKS : FEED;
     }
-
-    // The generated methods would slow down the first request (docs/decisions/0099).
-
-    @Override
-    public boolean equals(Object other) {
-        return other instanceof ServiceId id && name.equals(id.name);
-    }
-
-    @Override
-    public int hashCode() {
-        return name.hashCode();
-    }
 }

@@ -26,18 +26,7 @@ final class CommandQueue {
     static final long TURN_NANOS = 1_000_000;
 
     /** The sender is part of the key, because a client can name any session before it is authorized. */
-    private record Key(RequestBudget.@Nullable Account sender, long session) {
-        // The generated methods would be linked in the middle of the first backlog.
-        @Override
-        public boolean equals(@Nullable Object other) {
-            return other instanceof Key key && key.sender == sender && key.session == session;
-        }
-
-        @Override
-        public int hashCode() {
-            return Long.hashCode(session);
-        }
-    }
+    private record Key(RequestBudget.@Nullable Account sender, long session) {}
 
     /** A session with waiting commands. */
     private final class Share implements Comparable<Share> {

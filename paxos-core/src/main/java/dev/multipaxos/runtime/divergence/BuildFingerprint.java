@@ -4,6 +4,7 @@ import dev.multipaxos.util.OneLineLog;
 import java.io.EOFException;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.URL;
@@ -12,17 +13,15 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import org.slf4j.Logger;
 
@@ -147,18 +146,14 @@ public record BuildFingerprint(long id, boolean isKnown) {
     }
 
     private static long ofDirectory(Path directory) throws IOException {
-        List<Path> files = new ArrayList<>(List.of(directory));
-        for (int next = 0; next < files.size(); next++) {
-            if (Files.isDirectory(files.get(next), LinkOption.NOFOLLOW_LINKS)) {
-                try (DirectoryStream<Path> entries = Files.newDirectoryStream(files.get(next))) {
-                    for (Path entry : entries) {
-                        files.add(entry);
-                        if (files.size() == FILES_MAX) {
-                            throw new IOException(directory + " is on the class path, and has too many files to scan");
-                        }
-                    }
-                }
-            }
+        List<Path> files;
+        try (Stream<Path> walk = Files.walk(directory)) {
+            files = walk.limit(FILES_MAX).toList();
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+        if (files.size() == FILES_MAX) {
+            throw new IOException(directory + " is on the class path, and has too many files to scan");
         }
         long sum = 0;
         for (Path file : files) {

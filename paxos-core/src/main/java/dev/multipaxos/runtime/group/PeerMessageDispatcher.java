@@ -255,7 +255,6 @@ final class PeerMessageDispatcher implements PeerFrames {
     }
 
     private void dispatch(Envelope envelope, ControlMessage controlMessage) {
-        // Each test loads a class, so the messages of a start come first; see decision 99.
         int from = envelope.from();
         wasControlMessage = true;
         wasProbe = controlMessage instanceof ControlMessage.Probe || controlMessage instanceof ControlMessage.Fitness;

@@ -35,18 +35,6 @@ public record Feature(FeatureLevels levels, Awaits awaits, boolean trustsOffline
         return new Feature(levels, Awaits.NEVER, false, below(levels));
     }
 
-    // The generated methods would slow down the start (docs/decisions/0099).
-
-    @Override
-    public boolean equals(Object other) {
-        return other instanceof Feature feature && lack.equals(feature.lack) && awaits == feature.awaits;
-    }
-
-    @Override
-    public int hashCode() {
-        return lack.hashCode();
-    }
-
     private static String below(FeatureLevels levels) {
         return "below feature level " + levels.level();
     }

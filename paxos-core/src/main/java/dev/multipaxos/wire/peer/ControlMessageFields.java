@@ -25,7 +25,6 @@ final class ControlMessageFields {
     private ControlMessageFields() {}
 
     static OutgoingHeader of(ControlMessage controlMessage) {
-        // Each test loads a class, so the messages of a start come first; see decision 99.
         if (controlMessage instanceof ControlMessage.Forward forward) {
             return new OutgoingHeader(
                     PeerHead.FORWARD_FIELD_NUMBER,

@@ -4,8 +4,6 @@ import dev.multipaxos.util.AddressParts;
 import dev.multipaxos.wire.PeerText;
 import io.netty.util.NetUtil;
 import java.util.Locale;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A network address whose host name is not yet resolved.
@@ -86,16 +84,5 @@ public record HostPort(String host, int port) {
     @Override
     public String toString() {
         return host.indexOf(':') >= 0 ? "[" + host + "]:" + port : host + ":" + port;
-    }
-
-    // A starting member calls this method, and the generated one is slow to link (docs/decisions/0099).
-    @Override
-    public boolean equals(@Nullable Object other) {
-        return other instanceof HostPort that && host.equals(that.host) && port == that.port;
-    }
-
-    @Override
-    public int hashCode() {
-        return Objects.hash(host, port);
     }
 }
