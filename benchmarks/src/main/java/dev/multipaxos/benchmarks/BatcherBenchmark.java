@@ -35,7 +35,7 @@ public class BatcherBenchmark {
     private final RequestBudget requestBudget = new RequestBudget(COMMANDS, Long.MAX_VALUE);
     private final LogClock clock = new LogClock(
             System::currentTimeMillis, () -> System.nanoTime() / 1_000_000, () -> 0, () -> Long.MAX_VALUE, () -> {});
-    private final Batcher batcher = new Batcher(BATCH_BYTES, requestBudget, clock);
+    private final Batcher batcher = new Batcher(BATCH_BYTES, requestBudget, clock, null, null);
     private final CoreGroup group = new CoreGroup(1);
     private final Bytes payload = Bytes.wrap(new byte[COMMAND_BYTES]);
     private long sequence;

@@ -1,6 +1,5 @@
 package dev.multipaxos.core;
 
-
 /**
  * The quorum sizes: electing a leader takes {@code phase1} votes, and choosing a value takes {@code phase2} votes. The
  * two quorums always intersect (Howard et al., "Flexible Paxos"). A voter is a member, or a zone if the members have

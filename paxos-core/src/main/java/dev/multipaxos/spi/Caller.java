@@ -1,6 +1,5 @@
 package dev.multipaxos.spi;
 
-
 /**
  * A client as identified by the transport.
  * @param name the client's name, as passed to {@link Authorizer#permits}

@@ -49,11 +49,6 @@ public record ChangeRequest(
         this(change, base, removed, added, phase1, phase2, withdrawn, zones, false);
     }
 
-    /** Creates a request that leaves the use of zones unchanged. */
-    public ChangeRequest(long change, long base, Set<Integer> removed, Set<Integer> added, int phase1, int phase2) {
-        this(change, base, removed, added, phase1, phase2, false, null);
-    }
-
     /** {@return the same request, marked as withdrawn} */
     public ChangeRequest asWithdrawn() {
         return new ChangeRequest(change, base, removed, added, phase1, phase2, true, zones, automatic);

@@ -1,6 +1,5 @@
 package dev.multipaxos.wire;
 
-
 /**
  * The last known address of a node, and the attributes that it announced. The address is only a hint: the node that
  * responds there must still identify itself.

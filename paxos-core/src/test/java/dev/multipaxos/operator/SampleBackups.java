@@ -9,6 +9,7 @@ import dev.multipaxos.operator.format.BackupProgress;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfig.InitialMember;
 import dev.multipaxos.wire.Commands;
+import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.wire.stored.BackupHeader;
 import dev.multipaxos.wire.stored.LogPart;
@@ -42,13 +43,24 @@ record SampleBackups(BackupDirectory directory, @Nullable BackupKeys keys) {
     }
 
     private static BackupHeader header(boolean isLog, long slot) {
-        return new BackupHeader(isLog, FOUNDING, 1, slot, isLog ? 0 : slot * 1_000, slot * 1_000 + 500, List.of());
+        return new BackupHeader(
+                isLog,
+                FOUNDING,
+                1,
+                slot,
+                isLog ? 0 : slot * 1_000,
+                slot * 1_000 + 500,
+                List.of(),
+                false,
+                InstanceId.UNKNOWN,
+                null);
     }
 
     Path backup(long slot) throws IOException {
         try (OutputStream out = Files.newOutputStream(directory.backup(slot))) {
             BackupOutput backup = new BackupOutput(out, header(false, slot), BackupCipher.Key.current(keys));
-            backup.write(SnapshotCodec.encode(new SnapshotPart.Header(slot, slot * 1_000, 0, 1, 0)));
+            backup.write(SnapshotCodec.encode(
+                    new SnapshotPart.Header(slot, slot * 1_000, 0, 1, 0, FeatureLevels.NONE, null)));
             backup.write(SnapshotCodec.encode(new SnapshotPart.Configuration(1, FOUNDING)));
             backup.write(Bytes.utf8(SECRET));
             backup.end();

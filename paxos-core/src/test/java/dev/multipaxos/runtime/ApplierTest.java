@@ -17,6 +17,7 @@ import dev.multipaxos.runtime.calls.ProposalOutcomes;
 import dev.multipaxos.runtime.calls.ProposeCall;
 import dev.multipaxos.runtime.calls.ReadCall;
 import dev.multipaxos.runtime.execution.Applier;
+import dev.multipaxos.runtime.execution.ApplyStall;
 import dev.multipaxos.runtime.execution.CapturedState;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.SnapshotOutput;
@@ -94,9 +95,11 @@ class ApplierTest {
             execution,
             new SnapshotRestorer(store, HeapSnapshots.FOUNDING, execution),
             0,
-            new CallOutcomes(new ProposalOutcomes(session, mailbox), new ClientOutcomes(1_000, mailbox)),
+            new CallOutcomes(new ProposalOutcomes(session, mailbox), new ClientOutcomes(1_000, 1_000, mailbox)),
             mailbox,
-            new Meters(1, TimeSource.SYSTEM));
+            new Meters(1, TimeSource.SYSTEM),
+            () -> 0,
+            new ApplyStall());
     private final Thread thread = new NodeThread("apply", apply, failure::set);
     private final RequestBudget requestBudget = new RequestBudget(1 << 20, 0);
 
@@ -153,6 +156,8 @@ class ApplierTest {
                 FeatureLevels.NONE,
                 null,
                 0,
+                Bytes.EMPTY,
+                List.of(),
                 out -> out.write(Bytes.utf8(state).toArray()));
         try (SnapshotStore.Writer writer = store.create(1, slot)) {
             SnapshotOutput out = new SnapshotOutput(writer, () -> false);
@@ -183,7 +188,7 @@ class ApplierTest {
     @Test
     void a_pending_call_is_marked_as_possibly_executed_when_a_snapshot_skips_slots() throws IOException {
         assertThat(requestBudget.enter(1, 0)).isTrue();
-        ProposeCall<Bytes> call = new ProposeCall<>(requestBudget, Bytes.EMPTY, Codec.bytes(), Long.MAX_VALUE);
+        ProposeCall<Bytes> call = new ProposeCall<>(requestBudget, Bytes.EMPTY, Codec.bytes(), Long.MAX_VALUE, null);
         proposals.onOpened(0, 77);
         proposals.add(call);
         proposals.submit(silentLeader(), 0);
@@ -291,7 +296,8 @@ class ApplierTest {
     }
 
     private static SnapshotRestorer.Restored restored(long slot, long writtenMillis) {
-        return new SnapshotRestorer.Restored(new SnapshotPart.Header(slot, 0, writtenMillis, 1, 0), 0);
+        return new SnapshotRestorer.Restored(
+                new SnapshotPart.Header(slot, 0, writtenMillis, 1, 0, FeatureLevels.NONE, null), 0);
     }
 
     /** Applies each command in a separate slot and returns the status and result of each. */

@@ -13,6 +13,7 @@ import dev.multipaxos.runtime.calls.CallOutcomes;
 import dev.multipaxos.runtime.calls.ClientOutcomes;
 import dev.multipaxos.runtime.calls.ProposalOutcomes;
 import dev.multipaxos.runtime.execution.Applier;
+import dev.multipaxos.runtime.execution.ApplyStall;
 import dev.multipaxos.runtime.execution.ChosenMembers;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.execution.Execution;
@@ -334,9 +335,11 @@ class DurableStateMachineTest {
                 0,
                 new CallOutcomes(
                         new ProposalOutcomes(new ClientSession<>(RULES.window()), mailbox),
-                        new ClientOutcomes(1_000, mailbox)),
+                        new ClientOutcomes(1_000, 1_000, mailbox)),
                 mailbox,
-                new Meters(1, TimeSource.SYSTEM));
+                new Meters(1, TimeSource.SYSTEM),
+                () -> 0,
+                new ApplyStall());
         assertThat(apply.isDurable()).isTrue();
     }
 }

@@ -20,6 +20,7 @@ import dev.multipaxos.runtime.calls.ProposalOutcomes;
 import dev.multipaxos.runtime.calls.ReadCall;
 import dev.multipaxos.runtime.clock.LeaseClock;
 import dev.multipaxos.runtime.execution.Applier;
+import dev.multipaxos.runtime.execution.ApplyStall;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
 import dev.multipaxos.runtime.execution.WitnessStateMachine;
@@ -73,9 +74,11 @@ class FollowerReadsTest {
             0,
             new CallOutcomes(
                     new ProposalOutcomes(new ClientSession<>(SessionRules.STANDARD.window()), mailbox),
-                    new ClientOutcomes(1_000, mailbox)),
+                    new ClientOutcomes(1_000, 1_000, mailbox)),
             mailbox,
-            new Meters(1, TimeSource.SYSTEM));
+            new Meters(1, TimeSource.SYSTEM),
+            () -> 0,
+            new ApplyStall());
     private final JournalWriter journal =
             new JournalWriter(port(DurableStorage.class), 1, new JournalMetadata(), mailbox);
     private final PeerLinks links = new PeerLinks(Timing.defaults(), new TurnClock(TimeSource.SYSTEM));

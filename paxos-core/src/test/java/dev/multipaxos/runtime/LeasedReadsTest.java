@@ -25,6 +25,7 @@ import dev.multipaxos.runtime.calls.ProposalOutcomes;
 import dev.multipaxos.runtime.calls.ReadCall;
 import dev.multipaxos.runtime.clock.LeaseClock;
 import dev.multipaxos.runtime.execution.Applier;
+import dev.multipaxos.runtime.execution.ApplyStall;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
 import dev.multipaxos.runtime.group.EventDispatcher;
@@ -140,9 +141,11 @@ class LeasedReadsTest {
             0,
             new CallOutcomes(
                     new ProposalOutcomes(new ClientSession<>(SessionRules.STANDARD.window()), mailbox),
-                    new ClientOutcomes(1_000, mailbox)),
+                    new ClientOutcomes(1_000, 1_000, mailbox)),
             mailbox,
-            new Meters(1, TimeSource.SYSTEM));
+            new Meters(1, TimeSource.SYSTEM),
+            () -> 0,
+            new ApplyStall());
     private final PendingReads reads = new PendingReads(
             new Outbox(
                     unused(Transport.class),

@@ -12,6 +12,7 @@ import dev.multipaxos.runtime.calls.CallOutcomes;
 import dev.multipaxos.runtime.calls.ClientOutcomes;
 import dev.multipaxos.runtime.calls.ProposalOutcomes;
 import dev.multipaxos.runtime.execution.Applier;
+import dev.multipaxos.runtime.execution.ApplyStall;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
 import dev.multipaxos.runtime.group.EventDispatcher;
@@ -64,9 +65,11 @@ class SnapshotRepairTest {
             0,
             new CallOutcomes(
                     new ProposalOutcomes(new ClientSession<>(SessionRules.STANDARD.window()), mailbox),
-                    new ClientOutcomes(1_000, mailbox)),
+                    new ClientOutcomes(1_000, 1_000, mailbox)),
             mailbox,
-            new Meters(1, TimeSource.SYSTEM));
+            new Meters(1, TimeSource.SYSTEM),
+            () -> 0,
+            new ApplyStall());
     private final SnapshotJob job = new SnapshotJob(
             1, HeapSnapshots.FOUNDING, store, mailbox, TimeSource.SYSTEM, new Meters(1, TimeSource.SYSTEM));
 

@@ -60,7 +60,7 @@ class GoldenBytesTest {
             Register.founded(Configuration.majority(1, 2, 3)).after(42, new Value.Reconfigure(5, 0, MEMBERS));
     private static final List<Contact> CONTACTS =
             List.of(new Contact(1, "a.example:7001", 3), new Contact(4, "d.example:7001", 1));
-    private static final ChangeRequest WISH = new ChangeRequest(5, 0, Set.of(3), Set.of(4), 0, 0);
+    private static final ChangeRequest WISH = new ChangeRequest(5, 0, Set.of(3), Set.of(4), 0, 0, false, null);
     private static final ChangeStatus PROGRESS = new ChangeStatus(5, 4, 300, "it is away", false);
     private static final Path FILE = Path.of("src", "test", "resources", "dev", "multipaxos", "wire", "golden.txt");
 
@@ -188,7 +188,7 @@ class GoldenBytesTest {
         peer(all, "QuorumReadReply", new Message.QuorumReadReply(1L << 41, 40));
         peer(all, "HandOver", new ControlMessage.TransferLeadership(3));
         peer(all, "HandOverRefused", new ControlMessage.TransferLeadershipRefused(3, "node 3 is no member"));
-        peer(all, "Forward", new ControlMessage.Forward(11, BATCH.commands()));
+        peer(all, "Forward", new ControlMessage.Forward(11, BATCH.commands(), 0, false));
         peer(all, "ForwardRefused", new ControlMessage.ForwardRefused(11, true, 3));
         peer(all, "CommandRefused", new ControlMessage.CommandRefused(11, 77, 5, "it cannot be decoded"));
         peer(all, "ReadIndex", new ControlMessage.ReadIndex(12));
@@ -250,8 +250,8 @@ class GoldenBytesTest {
         all.put("record.Chosen", new Record.Chosen(43, BATCH));
         all.put("record.ChosenUpTo", new Record.ChosenUpTo(43));
         all.put("record.Installed", new Record.Installed(43));
-        all.put("record.Pinned", new PeerStorageRecord(3, 0x1122334455667788L, 0, 0));
-        all.put("record.Pinned seen", new PeerStorageRecord(3, 0x1122334455667788L, 4, 1 << 20));
+        all.put("record.Pinned", new PeerStorageRecord(3, 0x1122334455667788L, 0, 0, 0));
+        all.put("record.Pinned seen", new PeerStorageRecord(3, 0x1122334455667788L, 4, 1 << 20, 0));
         all.put(
                 "record.Pinned in a cluster",
                 new PeerStorageRecord(3, 0x1122334455667788L, 4, 1 << 20, 0x8877665544332211L));
@@ -277,7 +277,7 @@ class GoldenBytesTest {
                 memberHello(LIFE, LEVELS, "a.example:7001", -1, Contact.Kind.WITNESS, 0x1122334455667788L, "east"));
         all.put("hello.Client for a member", new Hello.Client(1, 0x5566778899aabbccL, 1).forMember(3));
         all.put("hello.Client", new Hello.Client(1, 0x5566778899aabbccL, 1));
-        all.put("hello.Refusal", new Hello.Refusal(1, "another cluster: look at the addresses"));
+        all.put("hello.Refusal", new Hello.Refusal(1, "another cluster: look at the addresses", null));
         for (Hello.Cause cause : Hello.Cause.values()) {
             all.put(
                     "hello.Refusal " + cause,
@@ -342,7 +342,7 @@ class GoldenBytesTest {
         all.put(
                 "client.Description",
                 new ClientMessage.Description(
-                        7, BootstrapConfigCodec.encode(sampleBootstrapRecord()), 2, REGISTER, CONTACTS));
+                        7, BootstrapConfigCodec.encode(sampleBootstrapRecord()), 2, REGISTER, CONTACTS, 0));
         all.put(
                 "client.Description with-leader",
                 new ClientMessage.Description(
@@ -416,7 +416,7 @@ class GoldenBytesTest {
                         4)));
         all.put("FoundingRecord named", sampleBootstrapRecord().withName("meta"));
         MetadataUpdate update = new MetadataUpdate(MetadataUpdate.Kind.COMMIT_CURSOR, "index", LIFE, 40, 3, 9);
-        List<StoredCursor> cursors = List.of(new StoredCursor("index", LIFE, 40, 3, 1 << 20, List.of(41L)));
+        List<StoredCursor> cursors = List.of(new StoredCursor("index", LIFE, 40, 3, 1 << 20, List.of(41L), 0, 0));
         all.put("Commands metadata", List.of(update.toCommand(7)));
         all.put(
                 "client.Query feed",
@@ -451,7 +451,9 @@ class GoldenBytesTest {
                         null,
                         LIFE,
                         new StoredMetadata(5, cursors, 30, List.of(new StoredMetadata.Skipped(41, 1, 2))).encode()));
-        all.put("snapshot.Header", new SnapshotPart.Header(43, 1_790_000_000_000L, 1_790_000_000_007L, 1, 2));
+        all.put(
+                "snapshot.Header",
+                new SnapshotPart.Header(43, 1_790_000_000_000L, 1_790_000_000_007L, 1, 2, FeatureLevels.NONE, null));
         all.put(
                 "snapshot.Header with-levels",
                 new SnapshotPart.Header(43, 1_790_000_000_000L, 1_790_000_000_007L, 1, 2, LEVELS, null));

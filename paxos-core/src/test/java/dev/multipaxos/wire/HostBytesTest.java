@@ -125,7 +125,8 @@ class HostBytesTest {
     @Test
     void catalog_commands_and_responses_match_their_golden_bytes() throws IOException {
         assertCommand(new CatalogCommand.Announce(HOST), "0a12" + HOST_HEX);
-        assertCommand(new CatalogCommand.Create("t", "ä", 3, List.of(1, 2)), "120d 0a0174 1202c3a4 1803 22020102");
+        assertCommand(
+                new CatalogCommand.Create("t", "ä", 3, List.of(1, 2), false), "120d 0a0174 1202c3a4 1803 22020102");
         assertCommand(new CatalogCommand.Remove("a", true), "1a05 0a0161 1001");
         assertCommand(new CatalogCommand.Ended(5, 2), "2204 0805 1002");
         assertCommand(new CatalogCommand.Move("a", 3, 4), "2a07 0a0161 1003 1804");
@@ -147,7 +148,7 @@ class HostBytesTest {
     void the_catalog_matches_its_golden_bytes_and_every_truncation_is_refused() throws IOException {
         List<Placement> placements = List.of(new Placement(1, 5, true), new Placement(10_002, 6, false));
         CatalogCodec.State state = new CatalogCodec.State(
-                6, List.of(HOST), List.of(new GroupEntry(5, "t", "a", List.of(1), placements, 2, true)));
+                6, List.of(HOST), List.of(new GroupEntry(5, "t", "a", List.of(1), placements, 2, true)), false);
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         CatalogCodec.write(state, out);
         Bytes bytes = Bytes.wrap(out.toByteArray());

@@ -20,8 +20,8 @@ class PeerTextTest {
 
     @Test
     void the_reason_of_a_refusal_is_decoded_as_one_line() throws WireException {
-        assertThat(HelloCodec.decode(HelloCodec.encode(new Hello.Refusal(1, FORGED))))
-                .isEqualTo(new Hello.Refusal(1, SAFE));
+        assertThat(HelloCodec.decode(HelloCodec.encode(new Hello.Refusal(1, FORGED, null))))
+                .isEqualTo(new Hello.Refusal(1, SAFE, null));
     }
 
     @Test

@@ -144,8 +144,8 @@ class ReadMemoryTest {
         List<Long> sortKib = new ArrayList<>();
         assertState("53000", () -> {
             while (sortKib.size() < 700) {
-                ResultSet rows =
-                        openResult(readers.get(sortKib.size() % 3), "SELECT cache_size FROM pragma_cache_size, t ORDER BY n");
+                ResultSet rows = openResult(
+                        readers.get(sortKib.size() % 3), "SELECT cache_size FROM pragma_cache_size, t ORDER BY n");
                 rows.next();
                 sortKib.add(Math.max(1 << 10, -rows.getLong(1)));
             }

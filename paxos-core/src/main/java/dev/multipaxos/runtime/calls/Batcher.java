@@ -78,18 +78,6 @@ public final class Batcher {
     // When the clocks were last read. System.nanoTime can be negative, so the initial value 0 may lie in the future.
     private long clockReadNanos;
 
-    /**
-     * Creates a batcher for a log without sessions. Such a batcher needs no {@link SessionGrace}, which extends the
-     * session timeouts after an outage.
-     */
-    public Batcher(int batchBytes, RequestBudget requestBudget, LogClock clock) {
-        this(batchBytes, requestBudget, clock, null);
-    }
-
-    public Batcher(int batchBytes, RequestBudget requestBudget, LogClock clock, @Nullable SessionGrace grace) {
-        this(batchBytes, requestBudget, clock, grace, null);
-    }
-
     public Batcher(
             int batchBytes,
             RequestBudget requestBudget,

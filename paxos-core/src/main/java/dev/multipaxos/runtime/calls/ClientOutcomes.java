@@ -56,10 +56,6 @@ public final class ClientOutcomes {
     private long lastSession;
     private @Nullable Connection lastConnection;
 
-    public ClientOutcomes(int frameBytesMax, Mailbox<? extends CallEvents> mailbox) {
-        this(frameBytesMax, frameBytesMax, mailbox);
-    }
-
     /**
      * Creates the sender.
      *

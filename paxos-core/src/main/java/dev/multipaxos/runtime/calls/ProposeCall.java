@@ -70,10 +70,6 @@ public final class ProposeCall<R> extends Call<R> implements SessionCall {
     /** Whether this node skipped slots by installing a snapshot while the call was pending. */
     private volatile boolean skipped;
 
-    public ProposeCall(RequestBudget requestBudget, Bytes payload, Codec<R> results, long deadlineNanos) {
-        this(requestBudget, payload, results, deadlineNanos, null);
-    }
-
     /**
      * Creates a call with a bookmark. The bookmark is advanced to the command's slot before the result is delivered.
      */

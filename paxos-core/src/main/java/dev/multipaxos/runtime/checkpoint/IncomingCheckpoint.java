@@ -228,8 +228,8 @@ public final class IncomingCheckpoint implements SnapshotStore.Writer {
         String usual = "It needs up to " + id.bytes()
                 + " bytes beside the current store. Free that space or repair the disk, and restart this member";
         return new StoreFailedException(
-                "the checkpoint of slot " + id.slot() + " cannot be stored in " + layout.root() + ": " + cause
-                        + ". " + FileErrors.remedy(cause, usual) + ". The store is unchanged",
+                "the checkpoint of slot " + id.slot() + " cannot be stored in " + layout.root() + ": " + cause + ". "
+                        + FileErrors.remedy(cause, usual) + ". The store is unchanged",
                 cause);
     }
 }

@@ -228,17 +228,6 @@ public final class Applier implements Job {
     private long flushedNanos; // when the results were last sent, or the thread last began to work
     private StateMachine.@Nullable Context at; // the cached context for reads; valid until another slot is executed
 
-    /** Creates an applier that measures no time. */
-    public Applier(
-            SlotExecution execution,
-            SnapshotRestorer snapshots,
-            long executed,
-            CompletionSink completionSink,
-            Mailbox<? extends ExecutionEvents> mailbox,
-            Meters meters) {
-        this(execution, snapshots, executed, completionSink, mailbox, meters, () -> 0, new ApplyStall());
-    }
-
     /**
      * Creates the applier.
      *

@@ -41,17 +41,6 @@ public record CapturedState(
      */
     static final long BOOTSTRAP_SLOT = 1;
 
-    /** Creates a state without metadata. */
-    public CapturedState(
-            long slot,
-            SessionTable sessions,
-            FeatureLevels levels,
-            @Nullable Register members,
-            long instanceId,
-            Snapshot application) {
-        this(slot, sessions, levels, members, instanceId, Bytes.EMPTY, List.of(), application);
-    }
-
     /**
      * Writes the snapshot as a stream, so that only the captured state itself is held in memory.
      *

@@ -75,19 +75,6 @@ public final class BatchQueue<T> {
     }
 
     /**
-     * Waits for items, then takes all of them.
-     *
-     * @param into an empty collection that receives the items; stays empty if none arrived
-     * @param waitMillis the timeout; 0 waits indefinitely
-     * @return false if no more items will arrive
-     */
-    public synchronized boolean take(Collection<? super T> into, long waitMillis) {
-        boolean more = await(waitMillis);
-        move(poll(), into);
-        return more;
-    }
-
-    /**
      * Waits for items without taking them.
      *
      * @param waitMillis the timeout; 0 waits indefinitely

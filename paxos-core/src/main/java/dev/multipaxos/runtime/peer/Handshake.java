@@ -1,7 +1,6 @@
 package dev.multipaxos.runtime.peer;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.spi.Transport.Verdict;
@@ -46,16 +45,6 @@ public final class Handshake {
     private volatile FeatureLevels required =
             FeatureLevels.NONE; // This field and the next are written under this object's lock.
     private volatile Set<Integer> lagging = Set.of(); // The peers that are below the required levels.
-
-    /** Creates the handshake logic of a node in a cluster whose members never change. */
-    public Handshake(NodeIdentity identity) {
-        this(
-                identity,
-                Register.founded(Configuration.majority(identity.bootstrapConfig().members().stream()
-                        .mapToInt(BootstrapConfig.InitialMember::node)
-                        .toArray())),
-                () -> InstanceId.UNKNOWN);
-    }
 
     /**
      * Creates the handshake logic of a node.

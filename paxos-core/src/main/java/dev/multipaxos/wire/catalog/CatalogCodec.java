@@ -38,13 +38,7 @@ public final class CatalogCodec {
      * @param groups the groups, ascending
      * @param upgraded whether the catalog has format 2. Format 1 stores no zones, roles or numbers of replicas
      */
-    public record State(int lastNumber, List<HostEntry> hosts, List<GroupEntry> groups, boolean upgraded) {
-
-        /** Creates a state of format 1. */
-        public State(int lastNumber, List<HostEntry> hosts, List<GroupEntry> groups) {
-            this(lastNumber, hosts, groups, false);
-        }
-    }
+    public record State(int lastNumber, List<HostEntry> hosts, List<GroupEntry> groups, boolean upgraded) {}
 
     private static final int FORMAT = 2;
 

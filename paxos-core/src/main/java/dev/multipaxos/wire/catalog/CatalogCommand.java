@@ -29,10 +29,6 @@ public sealed interface CatalogCommand {
         public Create(String type, String name, int replicas, List<Integer> heard, boolean isDefault) {
             this(type, name, replicas, heard, isDefault, GroupEntry.Seed.NONE);
         }
-
-        public Create(String type, String name, int replicas, List<Integer> heard) {
-            this(type, name, replicas, heard, false);
-        }
     }
 
     /** Removes a group. With {@code force}, the group's name becomes available again immediately. */

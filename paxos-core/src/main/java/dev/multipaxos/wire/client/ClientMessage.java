@@ -251,11 +251,6 @@ public sealed interface ClientMessage {
             this(id, bootstrapRecord, node, register, contacts, leader, InstanceId.UNKNOWN, false);
         }
 
-        /** Creates a response that reports no leader. */
-        public Description(long id, Bytes bootstrapRecord, int node, Register register, List<Contact> contacts) {
-            this(id, bootstrapRecord, node, register, contacts, 0);
-        }
-
         /** {@return the slot of the last membership change known to the member, or 0 for the initial membership} */
         public long version() {
             return register.version();

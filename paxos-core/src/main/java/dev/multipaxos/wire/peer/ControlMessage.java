@@ -33,10 +33,6 @@ public sealed interface ControlMessage {
         public Forward(long id, Bytes commands, int timeoutMillis, boolean sheds) {
             this(id, commands, timeoutMillis, sheds, false);
         }
-
-        public Forward(long id, Bytes commands) {
-            this(id, commands, 0, false);
-        }
     }
 
     /**

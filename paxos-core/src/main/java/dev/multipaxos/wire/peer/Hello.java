@@ -101,37 +101,6 @@ public sealed interface Hello {
         public Contact contact() {
             return new Contact(from, address, bootCount, priority, kind, zone);
         }
-
-        /** Creates a handshake like that of the first library version, which has no feature levels. */
-        public Member(
-                int version,
-                long cluster,
-                int group,
-                int from,
-                int to,
-                long storageId,
-                long bootCount,
-                long position,
-                Bytes bootstrapRecord,
-                long incarnationId) {
-            this(
-                    version,
-                    cluster,
-                    group,
-                    from,
-                    to,
-                    storageId,
-                    bootCount,
-                    position,
-                    bootstrapRecord,
-                    incarnationId,
-                    FeatureLevels.NONE,
-                    "",
-                    0,
-                    Contact.Kind.UNKNOWN,
-                    0,
-                    "");
-        }
     }
 
     /**
@@ -205,13 +174,7 @@ public sealed interface Hello {
      * @param reason a human-readable description of the problem and its remedy
      * @param exclusion why the rejection is permanent; null if the peer may be accepted later
      */
-    record Refusal(int version, String reason, @Nullable Exclusion exclusion) implements Hello {
-
-        /** Creates a temporary rejection. */
-        public Refusal(int version, String reason) {
-            this(version, reason, null);
-        }
-    }
+    record Refusal(int version, String reason, @Nullable Exclusion exclusion) implements Hello {}
 
     /** The reason why a node's data directory is rejected permanently. */
     enum Cause {

@@ -93,28 +93,6 @@ public record BackupHeader(
                 "");
     }
 
-    /** Creates the header of a file that is neither stale nor encrypted. */
-    public BackupHeader(
-            boolean isLog,
-            BootstrapConfig bootstrapConfig,
-            int node,
-            long slot,
-            long logTimeMillis,
-            long writtenMillis,
-            List<Contact> members) {
-        this(
-                isLog,
-                bootstrapConfig,
-                node,
-                slot,
-                logTimeMillis,
-                writtenMillis,
-                members,
-                false,
-                InstanceId.UNKNOWN,
-                null);
-    }
-
     /** {@return a copy of this header with the given encryption parameters} */
     public BackupHeader withEncryption(Encryption parameters) {
         return new BackupHeader(

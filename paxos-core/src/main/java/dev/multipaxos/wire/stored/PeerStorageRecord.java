@@ -43,11 +43,6 @@ public record PeerStorageRecord(
         return new PeerStorageRecord(node, storageId, bootCount, position, cluster, restartToken, own);
     }
 
-    /** Creates a record without a cluster id, for a data directory that was bootstrapped for only one cluster. */
-    public PeerStorageRecord(int node, long storageId, long bootCount, long position) {
-        this(node, storageId, bootCount, position, 0);
-    }
-
     /** Returns a copy of this record with the given cluster id. */
     public PeerStorageRecord in(long id) {
         return new PeerStorageRecord(node, storageId, bootCount, position, id, restartToken, ownRestartPoint);

@@ -71,11 +71,6 @@ public sealed interface SnapshotPart {
                 @Nullable Register register) {
             this(slot, logTimeMillis, writtenMillis, configurations, sessions, levels, register, InstanceId.UNKNOWN);
         }
-
-        /** Creates the header for a cluster whose feature levels were never raised. */
-        public Header(long slot, long logTimeMillis, long writtenMillis, int configurations, int sessions) {
-            this(slot, logTimeMillis, writtenMillis, configurations, sessions, FeatureLevels.NONE, null);
-        }
     }
 
     /**

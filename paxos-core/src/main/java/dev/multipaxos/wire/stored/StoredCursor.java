@@ -35,11 +35,6 @@ public record StoredCursor(
     /** The fractional part of the golden ratio, whose multiples are spread evenly. */
     private static final long GOLDEN = 0x9E3779B97F4A7C15L;
 
-    /** Creates a cursor of an unknown cluster, with no log since its last mark. */
-    public StoredCursor(String name, long id, long slot, int index, long retainedBytesMax, List<Long> marks) {
-        this(name, id, slot, index, retainedBytesMax, marks, 0, 0);
-    }
-
     /** {@return the amount of log between two marks} */
     public long stepBytes() {
         return retainedBytesMax / STEPS + 1;

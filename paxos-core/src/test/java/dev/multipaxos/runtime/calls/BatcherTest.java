@@ -32,7 +32,11 @@ class BatcherTest {
 
     private final RequestBudget requestBudget = new RequestBudget(100, 1 << 20);
     private final Batcher batcher = new Batcher(
-            BATCH_BYTES, requestBudget, new LogClock(() -> 77, () -> 0, () -> 0, () -> Long.MAX_VALUE, () -> {}));
+            BATCH_BYTES,
+            requestBudget,
+            new LogClock(() -> 77, () -> 0, () -> 0, () -> Long.MAX_VALUE, () -> {}),
+            null,
+            null);
     private final Disk disk = new Disk();
     private final List<Value> executed = new ArrayList<>();
     private final Driver driver = new Driver(
@@ -58,7 +62,7 @@ class BatcherTest {
 
     private ProposeCall<Bytes> call() {
         assertThat(requestBudget.enter(1, 10)).isTrue();
-        return new ProposeCall<>(requestBudget, Bytes.wrap(new byte[10]), Codec.bytes(), Long.MAX_VALUE);
+        return new ProposeCall<>(requestBudget, Bytes.wrap(new byte[10]), Codec.bytes(), Long.MAX_VALUE, null);
     }
 
     /** Runs one iteration of the event loop. The fsync that the iteration requests stays pending. */
@@ -244,7 +248,7 @@ class BatcherTest {
     private WeakReference<byte[]> addExpiring() {
         assertThat(requestBudget.enter(1, 10)).isTrue();
         byte[] payload = new byte[10];
-        ProposeCall<Bytes> call = new ProposeCall<>(requestBudget, Bytes.wrap(payload), Codec.bytes(), 1);
+        ProposeCall<Bytes> call = new ProposeCall<>(requestBudget, Bytes.wrap(payload), Codec.bytes(), 1, null);
         batcher.add(new Command(Command.Kind.APPLY, 5, ++sequence, 1, call.payload()), call);
         call.expire();
         return new WeakReference<>(payload);
@@ -328,7 +332,9 @@ class BatcherTest {
         Batcher timed = new Batcher(
                 BATCH_BYTES,
                 requestBudget,
-                new LogClock(() -> millis[0], () -> millis[0], () -> 0, () -> timer[0], () -> {}));
+                new LogClock(() -> millis[0], () -> millis[0], () -> 0, () -> timer[0], () -> {}),
+                null,
+                null);
         assertThat(timed.propose(driver, -20_000_000)).isFalse();
         millis[0] += 10;
         assertThat(timed.propose(driver, -10_000_000)).isTrue();
@@ -360,7 +366,9 @@ class BatcherTest {
         Batcher timed = new Batcher(
                 BATCH_BYTES,
                 requestBudget,
-                new LogClock(() -> wall[0], () -> 0, () -> begun, () -> Long.MAX_VALUE, () -> {}));
+                new LogClock(() -> wall[0], () -> 0, () -> begun, () -> Long.MAX_VALUE, () -> {}),
+                null,
+                null);
         wall[0] += 3_600_000;
         assertThat(timed.propose(driver, 10_000_000)).isFalse();
         timed.onOpenSessions(List.of(7L, 8L));
@@ -386,7 +394,9 @@ class BatcherTest {
         Batcher timed = new Batcher(
                 BATCH_BYTES,
                 requestBudget,
-                new LogClock(() -> wall[0], () -> 0, () -> 0, () -> Long.MAX_VALUE, () -> {}));
+                new LogClock(() -> wall[0], () -> 0, () -> 0, () -> Long.MAX_VALUE, () -> {}),
+                null,
+                null);
         wall[0] = 1_700_000_000_000L;
         timed.onOpenSessions(List.of(7L));
         assertThat(timed.propose(driver, 10_000_000)).isTrue();

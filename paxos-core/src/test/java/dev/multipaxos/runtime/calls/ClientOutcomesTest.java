@@ -20,7 +20,7 @@ class ClientOutcomesTest {
     private static final long CONNECTION = 9;
 
     private final Mailbox<CallEvents> mailbox = new Mailbox<>(2_000);
-    private final ClientOutcomes clients = new ClientOutcomes(10_000, mailbox);
+    private final ClientOutcomes clients = new ClientOutcomes(10_000, 10_000, mailbox);
 
     private void answer(long sequence, int bytes) {
         clients.ended(
@@ -97,7 +97,7 @@ class ClientOutcomesTest {
     @Test
     void sending_a_result_allocates_no_object_per_result() {
         Mailbox<CallEvents> large = new Mailbox<>(1 << 24);
-        ClientOutcomes many = new ClientOutcomes(1 << 20, large);
+        ClientOutcomes many = new ClientOutcomes(1 << 20, 1 << 20, large);
         many.watch(5, CONNECTION);
         CommandReader command = CommandAt.of(new Command(Command.Kind.APPLY, 5, 1, 1, Bytes.EMPTY));
         Bytes answer = Bytes.wrap(new byte[8]);

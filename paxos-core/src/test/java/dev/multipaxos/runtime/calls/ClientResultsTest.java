@@ -27,7 +27,7 @@ class ClientResultsTest {
     private static final int ANSWER_BYTES_MAX = FRAME_BYTES - ClientOutcomes.RESULT_OVERHEAD_BYTES;
 
     private final Mailbox<CallEvents> mailbox = new Mailbox<>(1 << 20);
-    private final ClientOutcomes clients = new ClientOutcomes(FRAME_BYTES, mailbox);
+    private final ClientOutcomes clients = new ClientOutcomes(FRAME_BYTES, FRAME_BYTES, mailbox);
     private final CallOutcomes outcomes = new CallOutcomes(
             new ProposalOutcomes(new ClientSession<>(SessionRules.STANDARD.window()), mailbox), clients);
 

@@ -17,7 +17,7 @@ class ForwardedProposalsTest {
     private final RequestBudget requestBudget = new RequestBudget(1_000, 1_000L * MEGABYTE);
 
     private ProposeCall<Bytes> call() {
-        return new ProposeCall<>(requestBudget, Bytes.wrap(new byte[MEGABYTE]), Codec.bytes(), Long.MAX_VALUE);
+        return new ProposeCall<>(requestBudget, Bytes.wrap(new byte[MEGABYTE]), Codec.bytes(), Long.MAX_VALUE, null);
     }
 
     private ProposeCall<Bytes> sent() {

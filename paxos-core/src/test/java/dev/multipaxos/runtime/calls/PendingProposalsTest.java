@@ -70,7 +70,7 @@ class PendingProposalsTest {
     @Test
     void retries_to_a_slow_leader_back_off() {
         assertThat(requestBudget.enter(1, 1)).isTrue();
-        proposals.add(new ProposeCall<>(requestBudget, Bytes.utf8("x"), Codec.utf8(), Long.MAX_VALUE));
+        proposals.add(new ProposeCall<>(requestBudget, Bytes.utf8("x"), Codec.utf8(), Long.MAX_VALUE, null));
         openSession();
 
         wait(0, 100);
@@ -85,7 +85,7 @@ class PendingProposalsTest {
     @Test
     void opening_a_session_is_retried_with_backoff_if_the_leader_is_slow() {
         assertThat(requestBudget.enter(1, 1)).isTrue();
-        proposals.add(new ProposeCall<>(requestBudget, Bytes.utf8("x"), Codec.utf8(), Long.MAX_VALUE));
+        proposals.add(new ProposeCall<>(requestBudget, Bytes.utf8("x"), Codec.utf8(), Long.MAX_VALUE, null));
 
         wait(0, 100);
         assertThat(leader.taken).hasSizeBetween(3, 8);
@@ -99,7 +99,8 @@ class PendingProposalsTest {
 
     private ProposeCall<String> added() {
         assertThat(requestBudget.enter(1, 1)).isTrue();
-        ProposeCall<String> call = new ProposeCall<>(requestBudget, Bytes.utf8("x"), Codec.utf8(), Long.MAX_VALUE);
+        ProposeCall<String> call =
+                new ProposeCall<>(requestBudget, Bytes.utf8("x"), Codec.utf8(), Long.MAX_VALUE, null);
         proposals.add(call);
         return call;
     }
@@ -250,7 +251,7 @@ class PendingProposalsTest {
     private WeakReference<byte[]> addOne() {
         assertThat(requestBudget.enter(1, 10)).isTrue();
         byte[] payload = new byte[10];
-        proposals.add(new ProposeCall<>(requestBudget, Bytes.wrap(payload), Codec.utf8(), 1_000));
+        proposals.add(new ProposeCall<>(requestBudget, Bytes.wrap(payload), Codec.utf8(), 1_000, null));
         return new WeakReference<>(payload);
     }
 

@@ -48,7 +48,7 @@ class ProposalEndsTest {
     private final PendingProposals proposals =
             new PendingProposals(session, () -> NONCE, RETRY_NANOS, SessionRules.STANDARD, BEGUN);
     private final CallOutcomes outcomes =
-            new CallOutcomes(new ProposalOutcomes(session, mailbox), new ClientOutcomes(1_000, mailbox));
+            new CallOutcomes(new ProposalOutcomes(session, mailbox), new ClientOutcomes(1_000, 1_000, mailbox));
     private final RequestBudget requestBudget = new RequestBudget(100, 1_000);
     private final Bookmark bookmark = new Bookmark();
     private final List<Command> sent = new ArrayList<>();

@@ -47,7 +47,7 @@ class ProposalRetryTest implements PendingProposals.Target {
 
     private ProposeCall<Bytes> call(Bytes payload) {
         assertThat(requestBudget.enter(1, payload.length())).isTrue();
-        return new ProposeCall<>(requestBudget, payload, Codec.bytes(), now + 1_000_000 * RETRY_NANOS);
+        return new ProposeCall<>(requestBudget, payload, Codec.bytes(), now + 1_000_000 * RETRY_NANOS, null);
     }
 
     /** {@return the commands that an iteration of the event loop sends after the given delay} */

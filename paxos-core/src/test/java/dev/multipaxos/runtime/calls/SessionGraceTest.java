@@ -143,7 +143,8 @@ class SessionGraceTest {
                 BATCH_BYTES,
                 new RequestBudget(100, 1 << 20),
                 clock,
-                new SessionGrace(clock, ports, TIMEOUT, BATCH_BYTES));
+                new SessionGrace(clock, ports, TIMEOUT, BATCH_BYTES),
+                null);
     }
 
     @BeforeEach
@@ -322,7 +323,8 @@ class SessionGraceTest {
                 BATCH_BYTES,
                 new RequestBudget(100, 1 << 20),
                 clock,
-                new SessionGrace(clock, ports, TIMEOUT, BATCH_BYTES));
+                new SessionGrace(clock, ports, TIMEOUT, BATCH_BYTES),
+                null);
         open(1);
         batcher.blocked(millis * 1_000_000);
         millis += HOUR;

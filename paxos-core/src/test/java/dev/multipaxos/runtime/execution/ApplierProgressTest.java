@@ -122,6 +122,8 @@ class ApplierProgressTest {
                             FeatureLevels.NONE,
                             null,
                             0,
+                            Bytes.EMPTY,
+                            List.of(),
                             state -> {})
                     .writeTo(out, HeapSnapshots.FOUNDING, 77);
             out.finish();

@@ -20,7 +20,7 @@ class JournalMetadataTest {
     void a_trim_merges_the_peer_records_written_by_newer_and_older_versions() {
         JournalMetadata journalMetadata = new JournalMetadata();
         journalMetadata.note(new PeerStorageRecord(2, 0xb2, 3, 300, 7));
-        journalMetadata.note(new PeerStorageRecord(2, 0xb2, 5, 500));
+        journalMetadata.note(new PeerStorageRecord(2, 0xb2, 5, 500, 0));
 
         JournalMetadata next = new JournalMetadata();
         journalMetadata.notes().forEach(next::note);
@@ -46,7 +46,7 @@ class JournalMetadataTest {
     @Test
     void a_storage_is_confirmed_only_by_its_confirmation_record_which_survives_a_trim() {
         JournalMetadata journalMetadata = new JournalMetadata();
-        journalMetadata.note(new PeerStorageRecord(2, 0xb2, 3, 300));
+        journalMetadata.note(new PeerStorageRecord(2, 0xb2, 3, 300, 0));
         assertThat(journalMetadata.isConfirmed()).isFalse();
         journalMetadata.note(new BootstrapConfirmedRecord(11));
 

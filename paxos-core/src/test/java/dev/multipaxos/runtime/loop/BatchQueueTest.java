@@ -13,12 +13,18 @@ class BatchQueueTest {
     private final BatchQueue<String> batchQueue = new BatchQueue<>();
     private final List<String> taken = new ArrayList<>();
 
+    private boolean take(long waitMillis) {
+        boolean more = batchQueue.await(waitMillis);
+        batchQueue.poll(taken);
+        return more;
+    }
+
     /**
-     * Calls {@code take} on another thread, and returns the future result once that thread is in an untimed wait.
+     * Calls {@link #take} on another thread, and returns the future result once that thread is in an untimed wait.
      */
     private CompletableFuture<Boolean> waiting() {
         CompletableFuture<Boolean> more = new CompletableFuture<>();
-        Thread other = new Thread(() -> more.complete(batchQueue.take(taken, 0)));
+        Thread other = new Thread(() -> more.complete(take(0)));
         other.setDaemon(true);
         other.start();
         while (other.getState() != Thread.State.WAITING && !more.isDone()) {
@@ -72,7 +78,7 @@ class BatchQueueTest {
 
     @Test
     void a_wait_with_a_timeout_returns_even_if_no_item_arrives() {
-        assertThat(batchQueue.take(taken, 1)).isTrue();
+        assertThat(take(1)).isTrue();
         assertThat(taken).isEmpty();
     }
 }

@@ -47,7 +47,7 @@ class BootstrapSchedulesTest {
             list = told;
             boots++;
             identity = NodeIdentity.of(node, told, BootstrapConfigCodec.encode(told), storageId, boots, boots);
-            handshake = new Handshake(identity);
+            handshake = Handshakes.of(identity);
             journalMetadata.pinned().forEach(handshake::pinned);
             wait = new BootstrapBarrier(identity, founder -> {}, journalMetadata.isConfirmed(), 1, 0);
         }

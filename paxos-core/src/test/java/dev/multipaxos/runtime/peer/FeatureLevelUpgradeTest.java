@@ -34,7 +34,7 @@ class FeatureLevelUpgradeTest {
 
     private final Set<Integer> connected = new TreeSet<>();
     private boolean usesEvents;
-    private final Handshake handshake = new Handshake(identity(1, 1, new FeatureLevels(1, 2, 0, 0)));
+    private final Handshake handshake = Handshakes.of(identity(1, 1, new FeatureLevels(1, 2, 0, 0)));
     private final ClusterFeatureLevels agreed =
             new ClusterFeatureLevels(1, new FeatureLevels(1, 9, 64 << 20, 128 << 20));
 

@@ -12,6 +12,7 @@ import dev.multipaxos.spi.Transport.Verdict;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfig.InitialMember;
 import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.Envelope;
 import dev.multipaxos.wire.peer.Hello;
@@ -30,7 +31,7 @@ class HandshakeTest {
 
     private static final long CLUSTER = BootstrapConfigCodec.clusterId(BootstrapConfigCodec.encode(FOUNDING));
 
-    private final Handshake handshake = new Handshake(identity(1, FOUNDING, 0xa1));
+    private final Handshake handshake = Handshakes.of(identity(1, FOUNDING, 0xa1));
 
     private static NodeIdentity identity(int node, BootstrapConfig founding, long storageId) {
         return NodeIdentity.of(node, founding, BootstrapConfigCodec.encode(founding), storageId, 1, 1);
@@ -54,14 +55,14 @@ class HandshakeTest {
         Envelope envelope = identity(2, FOUNDING, 0xb2).envelope(1, 0);
         assertThat(handshake.awaitsDisk(2)).isTrue();
         assertThat(handshake.problem(2, envelope)).contains("not durably recorded on this node yet");
-        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0));
         assertThat(handshake.awaitsDisk(2)).isFalse();
         assertThat(handshake.problem(2, envelope)).isNull();
     }
 
     @Test
     void a_frame_must_match_the_identity_of_its_connection() {
-        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0));
         NodeIdentity two = identity(2, FOUNDING, 0xb2);
         assertThat(handshake.problem(3, two.envelope(1, 0))).isEqualTo("it names node 2 as its sender");
         assertThat(handshake.problem(2, two.envelope(3, 0))).isEqualTo("it is for node 3");
@@ -72,7 +73,7 @@ class HandshakeTest {
 
     @Test
     void a_member_with_a_replaced_storage_is_refused_with_both_storage_ids() {
-        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0));
         assertRefused(
                 judge(0, hello(2, FOUNDING, 0xff)),
                 "storage ff",
@@ -102,7 +103,7 @@ class HandshakeTest {
 
     @Test
     void a_peer_that_restarts_with_a_lower_journal_position_is_refused_as_a_stale_copy() {
-        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0));
         seen(5_000);
         assertRefused(judgeIncarnation(2, 4_999), "old copy of storage b2", "position 5000", "now ends at 4999");
         assertThat(judgeIncarnation(2, 5_000)).isEqualTo(Verdict.peer(2));
@@ -123,7 +124,7 @@ class HandshakeTest {
 
     @Test
     void a_handshake_older_than_the_latest_frames_of_its_incarnation_is_not_a_stale_copy() {
-        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 100));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 100, 0));
         seen(5_000);
         assertThat(judgeIncarnation(1, 200)).isEqualTo(Verdict.peer(2));
         assertThat(judgeIncarnation(3, 5_000)).isEqualTo(Verdict.peer(2));
@@ -133,8 +134,8 @@ class HandshakeTest {
 
     @Test
     void the_recorded_boot_count_and_position_of_a_peer_are_enforced_after_a_restart() {
-        handshake.pinned(new PeerStorageRecord(2, 0xb2, 7, 6_000));
-        handshake.pinned(new PeerStorageRecord(2, 0xb2, 6, 5_000));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 7, 6_000, 0));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 6, 5_000, 0));
         assertRefused(judgeIncarnation(6, 9_000), "its boot count 7");
         assertRefused(judgeIncarnation(8, 5_999), "position 6000");
         // The starting position of this incarnation is no longer known.
@@ -146,26 +147,26 @@ class HandshakeTest {
     @Test
     void a_peer_record_is_written_once_per_new_incarnation_or_large_journal_advance() {
         judge(0, hello(2, FOUNDING, 0xb2));
-        assertThat(handshake.recordToPersist(2)).isEqualTo(new PeerStorageRecord(2, 0xb2, 1, 0).in(CLUSTER));
+        assertThat(handshake.recordToPersist(2)).isEqualTo(new PeerStorageRecord(2, 0xb2, 1, 0, 0).in(CLUSTER));
         assertThat(handshake.recordToPersist(2)).isNull();
-        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0));
         seen(KnownStorage.NOTED_EVERY_BYTES - 1);
         assertThat(handshake.recordToPersist(2)).isNull();
         seen(KnownStorage.NOTED_EVERY_BYTES);
         assertThat(handshake.recordToPersist(2))
-                .isEqualTo(new PeerStorageRecord(2, 0xb2, 1, KnownStorage.NOTED_EVERY_BYTES).in(CLUSTER));
+                .isEqualTo(new PeerStorageRecord(2, 0xb2, 1, KnownStorage.NOTED_EVERY_BYTES, 0).in(CLUSTER));
         assertThat(handshake.recordToPersist(2)).isNull();
         judgeIncarnation(2, KnownStorage.NOTED_EVERY_BYTES);
         assertThat(handshake.recordToPersist(2))
-                .isEqualTo(new PeerStorageRecord(2, 0xb2, 2, KnownStorage.NOTED_EVERY_BYTES).in(CLUSTER));
+                .isEqualTo(new PeerStorageRecord(2, 0xb2, 2, KnownStorage.NOTED_EVERY_BYTES, 0).in(CLUSTER));
         assertThat(handshake.recordToPersist(3)).isNull();
     }
 
     @Test
     void a_permanent_refusal_applies_only_to_the_storage_id_that_it_specifies() {
-        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0));
         Verdict verdict = judge(0, hello(2, FOUNDING, 0xff));
-        Hello.Refusal heard = new Handshake(identity(2, FOUNDING, 0xff)).exclusion(verdict.answer());
+        Hello.Refusal heard = Handshakes.of(identity(2, FOUNDING, 0xff)).exclusion(verdict.answer());
         assertThat(heard)
                 .isEqualTo(new Hello.Refusal(
                         1,
@@ -176,11 +177,11 @@ class HandshakeTest {
                                 2,
                                 0xff,
                                 1)));
-        assertThat(new Handshake(identity(2, FOUNDING, 0xb2)).exclusion(verdict.answer()))
+        assertThat(Handshakes.of(identity(2, FOUNDING, 0xb2)).exclusion(verdict.answer()))
                 .isNull();
-        assertThat(new Handshake(identity(3, FOUNDING, 0xff)).exclusion(verdict.answer()))
+        assertThat(Handshakes.of(identity(3, FOUNDING, 0xff)).exclusion(verdict.answer()))
                 .isNull();
-        assertThat(handshake.exclusion(HelloCodec.encode(new Hello.Refusal(1, "another time"))))
+        assertThat(handshake.exclusion(HelloCodec.encode(new Hello.Refusal(1, "another time", null))))
                 .isNull();
         assertThat(handshake.exclusion(HelloCodec.encode(hello(2, FOUNDING, 0xb2))))
                 .isNull();
@@ -228,9 +229,9 @@ class HandshakeTest {
 
     @Test
     void a_peer_record_from_another_cluster_is_ignored() {
-        handshake.pinned(new PeerStorageRecord(2, 0xff, 9, 9_000).in(CLUSTER + 1));
+        handshake.pinned(new PeerStorageRecord(2, 0xff, 9, 9_000, 0).in(CLUSTER + 1));
         assertThat(judge(0, hello(2, FOUNDING, 0xb2))).isEqualTo(Verdict.peer(2));
-        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0).in(CLUSTER));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0).in(CLUSTER));
         assertRefused(judge(0, hello(2, FOUNDING, 0xff)), "known here by storage id b2");
     }
 
@@ -277,7 +278,7 @@ class HandshakeTest {
         handshake.follow(changed.after(19, new Value.Settled(9)));
         Verdict removed = judge(0, hello(3, FOUNDING, 0xc3));
         assertRefused(removed, "node 3 was removed", "directory can be deleted");
-        Hello.Refusal heard = new Handshake(identity(3, FOUNDING, 0xc3)).exclusion(removed.answer());
+        Hello.Refusal heard = Handshakes.of(identity(3, FOUNDING, 0xc3)).exclusion(removed.answer());
         assertThat(heard).isNotNull();
     }
 
@@ -375,7 +376,7 @@ class HandshakeTest {
         Verdict verdict = judge(2, hello(2, today, 0xee));
 
         assertRefused(verdict, "it has lost its data");
-        assertThat(new Handshake(identity(2, today, 0xee)).exclusion(verdict.answer()))
+        assertThat(Handshakes.of(identity(2, today, 0xee)).exclusion(verdict.answer()))
                 .isNotNull();
     }
 
@@ -413,7 +414,13 @@ class HandshakeTest {
                 known.bootCount(),
                 known.position(),
                 known.bootstrapRecord(),
-                known.incarnationId());
+                known.incarnationId(),
+                FeatureLevels.NONE,
+                "",
+                0,
+                Contact.Kind.UNKNOWN,
+                0,
+                "");
         assertRefused(judge(0, unknown), "version 7", "this node speaks 1");
         assertRefused(judge(0, new Hello.Client(7, 0, 1)), "version 7", "this node speaks 1");
     }

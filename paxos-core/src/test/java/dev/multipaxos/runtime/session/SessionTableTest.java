@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.ByteArrayInputStream;
@@ -33,7 +34,7 @@ class SessionTableTest {
 
     private static SnapshotPart.Header header(SessionTable table) {
         return new SnapshotPart.Header(
-                1, table.logTimeMillis(), 0, 1, table.sessions().size());
+                1, table.logTimeMillis(), 0, 1, table.sessions().size(), FeatureLevels.NONE, null);
     }
 
     /**
@@ -201,7 +202,7 @@ class SessionTableTest {
             SessionTable.write(new SnapshotPart.CachedResult(second, Bytes.EMPTY), out);
             assertThatThrownBy(() -> new Sessions(RULES)
                             .restore(
-                                    new SnapshotPart.Header(1, 100, 0, 1, 1),
+                                    new SnapshotPart.Header(1, 100, 0, 1, 1, FeatureLevels.NONE, null),
                                     new ByteArrayInputStream(out.toByteArray())))
                     .hasMessageContaining("has a result out of order or outside its window: command " + second);
         }

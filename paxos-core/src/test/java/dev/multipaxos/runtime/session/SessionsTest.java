@@ -6,6 +6,7 @@ import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.Garbage;
 import dev.multipaxos.runtime.session.Sessions.Verdict;
+import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.ByteArrayInputStream;
@@ -372,7 +373,9 @@ class SessionsTest {
         ByteArrayOutputStream written = new ByteArrayOutputStream();
         sessions.capture().writeTo(written);
         Sessions restored = new Sessions(new SessionRules(1_000, WINDOW, 3, ANSWERS_BYTES));
-        restored.restore(new SnapshotPart.Header(1, 0, 0, 1, 1), new ByteArrayInputStream(written.toByteArray()));
+        restored.restore(
+                new SnapshotPart.Header(1, 0, 0, 1, 1, FeatureLevels.NONE, null),
+                new ByteArrayInputStream(written.toByteArray()));
         assertThat(restored.resultBytes()).isEqualTo(sessions.resultBytes());
     }
 

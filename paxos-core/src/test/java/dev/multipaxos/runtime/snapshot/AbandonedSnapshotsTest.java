@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.snapshot;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.HeapSnapshots;
 import dev.multipaxos.runtime.execution.CapturedState;
 import dev.multipaxos.runtime.loop.Mailbox;
@@ -29,7 +30,14 @@ class AbandonedSnapshotsTest {
 
     private CapturedState state(long slot) {
         return new CapturedState(
-                slot, new SessionTable(0, List.of()), FeatureLevels.NONE, null, 1, new WrittenOnceSnapshot(out -> {
+                slot,
+                new SessionTable(0, List.of()),
+                FeatureLevels.NONE,
+                null,
+                1,
+                Bytes.EMPTY,
+                List.of(),
+                new WrittenOnceSnapshot(out -> {
                     try {
                         out.write(1);
                     } finally {

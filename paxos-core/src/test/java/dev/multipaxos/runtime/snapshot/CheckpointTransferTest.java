@@ -75,8 +75,15 @@ class CheckpointTransferTest implements TimeSource, TransferContext {
 
     private SnapshotStore.Id publish(long slot) throws IOException {
         try (CapturedCheckpoint checkpoint = CapturedCheckpoint.of(source)) {
-            CapturedState state =
-                    new CapturedState(slot, new SessionTable(0, List.of()), FeatureLevels.NONE, null, 1, checkpoint);
+            CapturedState state = new CapturedState(
+                    slot,
+                    new SessionTable(0, List.of()),
+                    FeatureLevels.NONE,
+                    null,
+                    1,
+                    Bytes.EMPTY,
+                    List.of(),
+                    checkpoint);
             return sender.publish(
                     GROUP,
                     slot,

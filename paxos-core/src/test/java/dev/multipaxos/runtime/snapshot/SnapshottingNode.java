@@ -157,7 +157,7 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
                 initialSnapshotState.snapshot().slot(),
                 new CallOutcomes(
                         new ProposalOutcomes(new ClientSession<>(SessionRules.STANDARD.window()), calls),
-                        new ClientOutcomes(1_000, calls)),
+                        new ClientOutcomes(1_000, 1_000, calls)),
                 mailbox,
                 meters,
                 () -> nowNanos,

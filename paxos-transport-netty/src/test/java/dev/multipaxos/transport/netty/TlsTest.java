@@ -11,6 +11,8 @@ import dev.multipaxos.transport.netty.io.Frame;
 import dev.multipaxos.transport.netty.io.RawSocket;
 import dev.multipaxos.transport.netty.tls.Authority;
 import dev.multipaxos.transport.netty.tls.DiagnosticTrustManager;
+import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.HelloCodec;
 import io.netty.handler.ssl.OpenSsl;
@@ -225,7 +227,8 @@ class TlsTest extends LeakChecked {
     void a_node_with_the_certificate_of_another_node_is_refused_before_its_handshake_is_processed() throws IOException {
         String why = "a certificate for multipaxos://orders/node/3 does not identify node 1 of cluster orders";
         FakeNode one = new FakeNode(1, NettyTransport.tls(node(3), OPTIONS));
-        one.hello = HelloCodec.encode(new Hello.Member(1, 7, 1, 1, 2, 5, 1, 0, Bytes.EMPTY, 9));
+        one.hello = HelloCodec.encode(new Hello.Member(
+                1, 7, 1, 1, 2, 5, 1, 0, Bytes.EMPTY, 9, FeatureLevels.NONE, "", 0, Contact.Kind.UNKNOWN, 0, ""));
         try (one;
                 FakeNode two = started(2, node(2))) {
             one.transport.start("127.0.0.1:0", 1 << 20, one);

@@ -469,14 +469,14 @@ class ClientServiceTest {
         try (Cluster cluster = SteadyLeader.start(new Cluster(3))) {
             int dead = cluster.follower(cluster.awaitLeader());
             cluster.crash(dead);
-            ChangeRequest changeRequest = new ChangeRequest(77, 0, Set.of(dead), Set.of(), 0, 0);
+            ChangeRequest changeRequest = new ChangeRequest(77, 0, Set.of(dead), Set.of(), 0, 0, false, null);
             ChangeStatus progress = ask(cluster, changeRequest);
             while (!progress.settled()) {
                 assertThat(progress.refused()).as(progress.why()).isFalse();
                 progress = ask(cluster, changeRequest);
             }
             assertThat(ask(cluster, changeRequest)).isEqualTo(progress);
-            assertThat(ask(cluster, new ChangeRequest(78, 0, Set.of(dead), Set.of(), 0, 0))
+            assertThat(ask(cluster, new ChangeRequest(78, 0, Set.of(dead), Set.of(), 0, 0, false, null))
                             .why())
                     .contains("is not a member");
         }

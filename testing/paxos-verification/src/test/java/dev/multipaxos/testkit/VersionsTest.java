@@ -17,6 +17,7 @@ import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.peer.Hello;
@@ -165,7 +166,13 @@ class VersionsTest {
                 now.bootCount(),
                 now.position(),
                 now.bootstrapRecord(),
-                now.incarnationId()));
+                now.incarnationId(),
+                FeatureLevels.NONE,
+                "",
+                0,
+                Contact.Kind.UNKNOWN,
+                0,
+                ""));
     }
 
     private void stop(int id) {

@@ -10,7 +10,6 @@ import java.util.Set;
  * string literals.
  */
 public record SqlText(String text, List<Token> tokens) {
-    private static final int FINGERPRINT_CHARS_MAX = 1 << 10;
     private static final Set<String> BEFORE_TABLE = Set.of("from", "join", "into", "update", "table", ".");
 
     public enum Kind {
@@ -260,20 +259,5 @@ public record SqlText(String text, List<Token> tokens) {
             }
         }
         return shown(shown.toString().replaceAll("[\\p{Cc}\\p{Z}]", " "));
-    }
-
-    /** {@return a hash of the start of a statement, without its digits and string literals} */
-    public static long fingerprint(String sql) {
-        long hash = 0;
-        boolean isInLiteral = false;
-        for (int i = 0, hashed = 0; i < sql.length() && hashed < FINGERPRINT_CHARS_MAX; i++) {
-            char c = sql.charAt(i);
-            isInLiteral ^= c == '\'';
-            if (!isInLiteral && (c < '0' || c > '9')) {
-                hash = 257 * hash + c;
-                hashed++;
-            }
-        }
-        return hash;
     }
 }

@@ -140,16 +140,17 @@ class CatalogMachineTest {
     void after_the_upgrade_a_small_group_grows_only_if_it_may_have_lacked_hosts() {
         join("");
         create("early");
-        done(new Create("t", "single", 1, heard));
+        done(new Create("t", "single", 1, heard, false));
         join("", "");
-        done(new Create("t", "chosen", 1, heard));
+        done(new Create("t", "chosen", 1, heard, false));
 
         done(new Upgrade(List.of(1)));
         assertThat(done(new Repair(heard))).as("the zones are not known yet").isZero();
-        assertThat(apply(new Create("t", "new", 3, heard)).refusal()).contains("host 1 has not finished joining");
+        assertThat(apply(new Create("t", "new", 3, heard, false)).refusal())
+                .contains("host 1 has not finished joining");
         heard.forEach(id -> done(announce(id, "", Role.FULL)));
         assertThat(done(new Repair(heard))).isEqualTo(2);
-        done(new Create("t", "single", 1, heard));
+        done(new Create("t", "single", 1, heard, false));
 
         assertThat(group("early").hosts()).containsExactly(1, 2, 3);
         assertThat(group("chosen").hosts()).containsExactly(2);
@@ -178,11 +179,11 @@ class CatalogMachineTest {
     @Test
     void creating_an_existing_group_fails_if_a_different_number_of_replicas_is_requested() {
         bootstrap("", "", "");
-        int id = done(new Create("t", "g", 2, heard));
+        int id = done(new Create("t", "g", 2, heard, false));
 
         assertThat(create("g").id()).isEqualTo(id);
-        assertThat(done(new Create("t", "g", 2, heard))).isEqualTo(id);
-        assertThat(apply(new Create("t", "g", 3, heard)).refusal()).contains("with 2 as", "setReplicas");
+        assertThat(done(new Create("t", "g", 2, heard, false))).isEqualTo(id);
+        assertThat(apply(new Create("t", "g", 3, heard, false)).refusal()).contains("with 2 as", "setReplicas");
         assertThat(apply(new Resize("g", 4, heard)).refusal()).contains("needs 4 hosts, and only [1, 2, 3]");
         assertThat(group("g").wanted()).isEqualTo(2);
     }
@@ -209,7 +210,7 @@ class CatalogMachineTest {
     @Test
     void a_shrinking_group_keeps_its_reachable_and_preferred_hosts() {
         bootstrap("", "", "", "", "");
-        done(new Create("t", "g", 5, heard));
+        done(new Create("t", "g", 5, heard, false));
         done(new Prefer("g", 5));
 
         done(new Resize("g", 2, List.of(3, 4, 5)));
@@ -226,7 +227,7 @@ class CatalogMachineTest {
     @Test
     void the_name_of_a_growing_group_stays_reserved_while_its_former_hosts_may_serve() {
         bootstrap("", "", "");
-        int id = done(new Create("t", "g", 1, heard));
+        int id = done(new Create("t", "g", 1, heard, false));
         done(new Resize("g", 3, heard));
         done(new Remove("g", false));
 
@@ -316,7 +317,7 @@ class CatalogMachineTest {
     void retiring_a_host_cancels_the_changes_that_would_add_a_replica_to_it() {
         bootstrap("", "", "", "", "");
         create("moving");
-        done(new Create("t", "growing", 4, List.of(1, 2, 3, 5)));
+        done(new Create("t", "growing", 4, List.of(1, 2, 3, 5), false));
         done(new Move("moving", 3, 4));
         done(new Resize("growing", 5, heard));
 
@@ -388,7 +389,7 @@ class CatalogMachineTest {
     void creating_a_group_waits_for_a_joining_host_instead_of_putting_too_many_replicas_in_one_zone() {
         bootstrap("a", "a", "b");
 
-        assertThat(apply(new Create("t", "g", 3, List.of(1, 2, 3, 4))).passing())
+        assertThat(apply(new Create("t", "g", 3, List.of(1, 2, 3, 4), false)).passing())
                 .isTrue();
     }
 
@@ -398,7 +399,7 @@ class CatalogMachineTest {
     void witnesses_never_hold_half_of_the_replicas() {
         bootstrap("a", "B", "C");
         assertThat(create("g").hosts()).containsExactly(1);
-        assertThat(apply(new Create("t", "h", 3, heard)).refusal()).contains("hosts [2, 3] are witnesses");
+        assertThat(apply(new Create("t", "h", 3, heard, false)).refusal()).contains("hosts [2, 3] are witnesses");
         assertThat(apply(new Retire(1, heard)).refusal()).contains("except for witnesses");
         join("d");
         done(new Repair(heard));
@@ -406,7 +407,7 @@ class CatalogMachineTest {
         assertThat(group("g").hosts()).containsExactly(1, 2, 4);
 
         assertThat(apply(new Move("g", 1, 3)).refusal()).contains("host 3 is a witness");
-        done(new Create("t", "h", 3, heard));
+        done(new Create("t", "h", 3, heard, false));
         assertThat(apply(new Retire(1, heard)).refusal()).contains("no other can take its place in group \"h\"");
         assertThat(apply(new Prefer("g", 2)).refusal()).contains("it is a witness");
         done(new Resize("g", 2, heard));

@@ -185,7 +185,7 @@ class OneShotRequestTest extends LeakChecked {
 
     @Test
     void a_request_fails_and_reports_why_if_the_server_refuses_the_handshake() throws Exception {
-        Bytes refusal = HelloCodec.encode(new Hello.Refusal(Hello.PROTOCOL_VERSION, "you were removed"));
+        Bytes refusal = HelloCodec.encode(new Hello.Refusal(Hello.PROTOCOL_VERSION, "you were removed", null));
         try (FakeNode node = FakeNode.started(1, PATIENT, FRAME_MAX)) {
             ask(node);
             try (RawSocket server = accept()) {

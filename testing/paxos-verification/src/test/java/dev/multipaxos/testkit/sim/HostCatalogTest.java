@@ -36,7 +36,7 @@ class HostCatalogTest {
     }
 
     private static int create(CatalogMachine machine, String name) {
-        return machine.apply(AT, new CatalogCommand.Create("type", name, 1, List.of(1)))
+        return machine.apply(AT, new CatalogCommand.Create("type", name, 1, List.of(1), false))
                 .number();
     }
 
