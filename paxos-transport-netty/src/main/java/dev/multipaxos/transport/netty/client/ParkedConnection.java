@@ -9,7 +9,6 @@ import dev.multipaxos.transport.netty.io.WriteQueue;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
-import dev.multipaxos.wire.peer.Hello;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 
@@ -114,8 +113,8 @@ final class ParkedConnection implements ServerConnection.Listener, Route {
     }
 
     @Override
-    public void onError(HostPort server, String what) {
-        LOG.debug("the parked connection to {} has failed: {}", server, what);
+    public void onError(String what) {
+        LOG.debug("the parked connection to {} has failed: {}", left.server(), what);
     }
 
     @Override
@@ -171,20 +170,5 @@ final class ParkedConnection implements ServerConnection.Listener, Route {
     @Override
     public String lastError() {
         return left.server() + " has not responded";
-    }
-
-    // The handshake is over, so the following methods are not called.
-
-    @Override
-    public long cluster() {
-        return 0;
-    }
-
-    @Override
-    public void onAdmitted(ServerConnection connection, Hello.Member member) {}
-
-    @Override
-    public boolean fallsBackToPlaintext(HostPort server) {
-        return false;
     }
 }

@@ -475,7 +475,23 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
             directSwitch = search;
             search.start();
         }
-        onAdmitted(connection, winner.hello());
+        Hello.Member member = winner.hello();
+        admitted = connection;
+        node = member.from();
+        knowsChanges = member.levels().covers(FeatureLevels.MEMBERS);
+        knowsReads = member.levels().covers(FeatureLevels.READS);
+        cluster = member.cluster();
+        instance.learn(member.instanceId());
+        runtime.onAdmitted(this);
+        errorsLogged.clear();
+        writeQueue.connected(connection.channel());
+        notBeforeNanos = connector.nanoTime();
+        // Request the membership first, so that this response precedes all others. The member then reports later
+        // changes without being asked.
+        if (knowsChanges) {
+            offer(new ClientMessage.Describe(0));
+        }
+        runtime.runTask(user::onConnected);
     }
 
     @Override
@@ -519,26 +535,6 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     }
 
     @Override
-    public void onAdmitted(ServerConnection connection, Hello.Member member) {
-        admitted = connection;
-        node = member.from();
-        knowsChanges = member.levels().covers(FeatureLevels.MEMBERS);
-        knowsReads = member.levels().covers(FeatureLevels.READS);
-        cluster = member.cluster();
-        instance.learn(member.instanceId());
-        runtime.onAdmitted(this);
-        errorsLogged.clear();
-        writeQueue.connected(connection.channel());
-        notBeforeNanos = connector.nanoTime();
-        // Request the membership first, so that this response precedes all others. The member then reports later
-        // changes without being asked.
-        if (knowsChanges) {
-            offer(new ClientMessage.Describe(0));
-        }
-        runtime.runTask(user::onConnected);
-    }
-
-    @Override
     public void onMessage(ClientMessage message) {
         if (message instanceof ClientMessage.Description description) {
             instance.learn(description.instanceId());
@@ -562,7 +558,7 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     }
 
     @Override
-    public void onError(HostPort from, String problem) {
+    public void onError(String problem) {
         onProblem(server, ErrorCode.OTHER, PeerText.oneLine(problem), opened == null ? null : opened.channel());
     }
 
@@ -582,11 +578,6 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
             LOG.atLevel(code == ErrorCode.TRANSIENT ? Level.INFO : Level.WARN)
                     .log("cannot use server {}: {}", address, what);
         }
-    }
-
-    @Override
-    public boolean fallsBackToPlaintext(HostPort from) {
-        return false; // The link's connections have completed their handshakes.
     }
 
     @Override

@@ -4,7 +4,6 @@ import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.tls.Certificates;
 import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.PeerText;
-import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.peer.Hello;
 import io.netty.channel.Channel;
 import java.net.InetSocketAddress;
@@ -66,7 +65,7 @@ public final class ConnectionAttempt implements ServerConnection.Listener {
             if (resolved != null) {
                 start(resolved);
             } else if (!ended) {
-                onError(server, "its name cannot be resolved");
+                onError("its name cannot be resolved");
                 fail();
             }
         });
@@ -81,7 +80,7 @@ public final class ConnectionAttempt implements ServerConnection.Listener {
         dialer.connect(
                 resolved,
                 channel -> {
-                    ServerConnection made = new ServerConnection(server, member, channel, dialer.settings(), this);
+                    ServerConnection made = new ServerConnection(member, channel, dialer.settings(), link, this);
                     connection = made;
                     made.installOutbound(channel, usesTls ? dialer.settings().certificates() : null);
                 },
@@ -166,21 +165,6 @@ public final class ConnectionAttempt implements ServerConnection.Listener {
     }
 
     @Override
-    public long cluster() {
-        return link.cluster();
-    }
-
-    @Override
-    public @Nullable String instanceProblem(long instanceId) {
-        return link.instanceProblem(instanceId);
-    }
-
-    @Override
-    public boolean operates() {
-        return link.operates();
-    }
-
-    @Override
     public void onAdmitted(ServerConnection admitted, Hello.Member theirs) {
         if (!isRelayed() && server.toString().equalsIgnoreCase(theirs.address())) {
             dialer.onMemberReached(server, address(), admitted.channel());
@@ -192,13 +176,7 @@ public final class ConnectionAttempt implements ServerConnection.Listener {
     }
 
     @Override
-    public void onMessage(ClientMessage message) {}
-
-    @Override
-    public void onBurstEnd() {}
-
-    @Override
-    public void onError(HostPort from, String what) {
+    public void onError(String what) {
         if (!ended) {
             error = PeerText.oneLine(what);
             owner.onProblem(this);
@@ -206,7 +184,7 @@ public final class ConnectionAttempt implements ServerConnection.Listener {
     }
 
     @Override
-    public boolean fallsBackToPlaintext(HostPort from) {
+    public boolean fallsBackToPlaintext() {
         Certificates certificates = dialer.settings().certificates();
         retriesInPlaintext = certificates != null && certificates.plainToo();
         return retriesInPlaintext;

@@ -11,7 +11,10 @@ public interface ConnectionUser {
     /** {@return the id of the client's cluster, or 0 if it is not known yet} */
     long cluster();
 
-    /** {@return why the client must not use a server with this instance id; null if it may} */
+    /**
+     * {@return why the client must not use a server with this instance id; null if it may} An instance id is a random
+     * number that distinguishes clusters with the same configuration.
+     */
     @Nullable
     String instanceProblem(long instanceId);
 

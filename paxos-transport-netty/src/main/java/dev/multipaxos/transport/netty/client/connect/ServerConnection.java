@@ -5,7 +5,6 @@ import dev.multipaxos.transport.netty.NettyOptions;
 import dev.multipaxos.transport.netty.connection.Connection;
 import dev.multipaxos.transport.netty.io.Frame;
 import dev.multipaxos.transport.netty.io.FrameException;
-import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.tls.CertificateNames;
 import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.InstanceId;
@@ -25,44 +24,30 @@ public final class ServerConnection extends Connection {
 
     /** Receives the connection's events on its event loop. */
     public interface Listener {
-        /** {@return the id of the client's cluster, or 0 if it is not known yet} */
-        long cluster();
+        default void onAdmitted(ServerConnection connection, Hello.Member member) {}
 
-        /**
-         * {@return why the client must not use a server with this instance id; null if it may} An instance id is a
-         * random number that distinguishes clusters with the same configuration.
-         */
-        default @Nullable String instanceProblem(long instanceId) {
-            return null;
-        }
+        default void onMessage(ClientMessage message) {}
 
-        /** See {@link ConnectionUser#operates}. */
-        default boolean operates() {
-            return false;
-        }
-
-        void onAdmitted(ServerConnection connection, Hello.Member member);
-
-        void onMessage(ClientMessage message);
-
-        void onBurstEnd();
+        default void onBurstEnd() {}
 
         /** Called repeatedly while a frame crosses the connection slowly, in either direction. */
         default void onTransfer() {}
 
         /** Reports a problem with this server as human-readable text. */
-        void onError(HostPort server, String what);
+        void onError(String what);
 
         /** Reports that this server appears not to support TLS. Returns whether the client reconnects in plaintext. */
-        boolean fallsBackToPlaintext(HostPort server);
+        default boolean fallsBackToPlaintext() {
+            return false;
+        }
 
         void onClosed(ServerConnection connection);
     }
 
-    private final HostPort server;
     private final Channel channel;
     private final ClientSettings settings;
     private final int requestedMember;
+    private final @Nullable ConnectionUser link; // null if a member of any cluster will do
     private Listener listener;
     private boolean isRelayed;
     private boolean wasRefused;
@@ -70,12 +55,16 @@ public final class ServerConnection extends Connection {
 
     /** Creates a connection that asks for a member, or for the member at the address if the id is 0. */
     public ServerConnection(
-            HostPort server, int requestedMember, Channel channel, ClientSettings settings, Listener listener) {
+            int requestedMember,
+            Channel channel,
+            ClientSettings settings,
+            @Nullable ConnectionUser link,
+            Listener listener) {
         super(settings.connectDeadline(), NettyOptions.defaults().pingInterval());
-        this.server = server;
         this.requestedMember = requestedMember;
         this.channel = channel;
         this.settings = settings;
+        this.link = link;
         this.listener = listener;
     }
 
@@ -110,7 +99,7 @@ public final class ServerConnection extends Connection {
 
     @Override
     public boolean fallsBackToPlaintext() {
-        return listener.fallsBackToPlaintext(server);
+        return listener.fallsBackToPlaintext();
     }
 
     @Override
@@ -118,13 +107,14 @@ public final class ServerConnection extends Connection {
         CertificateNames names = names();
         String stranger = names == null ? null : names.noNode();
         if (stranger != null) {
-            listener.onError(server, stranger);
+            listener.onError(stranger);
             refuse(context, stranger);
             return;
         }
-        Hello.Client hello = new Hello.Client(Hello.PROTOCOL_VERSION, listener.cluster(), settings.group())
-                .forMember(requestedMember);
-        Bytes encoded = HelloCodec.encode(listener.operates() ? hello.operating() : hello);
+        long cluster = link == null ? 0 : link.cluster();
+        Hello.Client hello =
+                new Hello.Client(Hello.PROTOCOL_VERSION, cluster, settings.group()).forMember(requestedMember);
+        Bytes encoded = HelloCodec.encode(link != null && link.operates() ? hello.operating() : hello);
         context.writeAndFlush(frame(context.channel(), Frame.HELLO, encoded));
     }
 
@@ -141,7 +131,7 @@ public final class ServerConnection extends Connection {
         }
         String wrong = problem(member);
         if (wrong != null) {
-            listener.onError(server, wrong);
+            listener.onError(wrong);
             refuse(context, wrong);
             return;
         }
@@ -167,11 +157,11 @@ public final class ServerConnection extends Connection {
             return "it serves group " + member.group() + ", but this client is configured for group "
                     + settings.group();
         }
-        if (listener.cluster() != 0 && member.cluster() != listener.cluster()) {
+        if (link != null && link.cluster() != 0 && member.cluster() != link.cluster()) {
             errorCode = ErrorCode.OTHER_CLUSTER;
             return "it belongs to a different cluster than the previous servers: check the servers' addresses";
         }
-        String problem = listener.instanceProblem(member.instanceId());
+        String problem = link == null ? null : link.instanceProblem(member.instanceId());
         if (problem != null && InstanceId.isKnown(member.instanceId())) {
             errorCode = ErrorCode.OTHER_CLUSTER;
         }
@@ -191,7 +181,7 @@ public final class ServerConnection extends Connection {
         wasRefused = true;
         errorCode = RefusalTexts.codeOfConnection(reason);
         if (errorCode != ErrorCode.SHUTTING_DOWN) {
-            listener.onError(server, "it refused the connection: " + reason);
+            listener.onError("it refused the connection: " + reason);
         }
     }
 
@@ -226,6 +216,6 @@ public final class ServerConnection extends Connection {
 
     @Override
     public void logWarning(String message) {
-        listener.onError(server, message);
+        listener.onError(message);
     }
 }

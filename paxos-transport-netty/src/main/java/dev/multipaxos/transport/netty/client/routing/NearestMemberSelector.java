@@ -9,7 +9,6 @@ import dev.multipaxos.transport.netty.client.connect.Reachability;
 import dev.multipaxos.transport.netty.client.connect.ServerConnection;
 import dev.multipaxos.transport.netty.client.connect.Target;
 import dev.multipaxos.transport.netty.io.HostPort;
-import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.peer.Hello;
 import io.netty.channel.Channel;
 import java.net.InetSocketAddress;
@@ -147,7 +146,7 @@ final class NearestMemberSelector implements ServerLink.Choice {
                     address,
                     channel -> {
                         channels.add(channel);
-                        new ServerConnection(server, 0, channel, settings, new Runner(server))
+                        new ServerConnection(0, channel, settings, null, new Runner(server))
                                 .installOutbound(channel, settings.certificates());
                     },
                     cause -> drop());
@@ -181,11 +180,6 @@ final class NearestMemberSelector implements ServerLink.Choice {
             }
 
             @Override
-            public long cluster() {
-                return 0;
-            }
-
-            @Override
             public void onAdmitted(ServerConnection connection, Hello.Member member) {
                 if (leftOutMembers.contains(member.from())) {
                     connection.disconnect();
@@ -195,18 +189,7 @@ final class NearestMemberSelector implements ServerLink.Choice {
             }
 
             @Override
-            public void onMessage(ClientMessage message) {}
-
-            @Override
-            public void onBurstEnd() {}
-
-            @Override
-            public void onError(HostPort from, String what) {}
-
-            @Override
-            public boolean fallsBackToPlaintext(HostPort from) {
-                return false;
-            }
+            public void onError(String what) {}
 
             @Override
             public void onClosed(ServerConnection connection) {
