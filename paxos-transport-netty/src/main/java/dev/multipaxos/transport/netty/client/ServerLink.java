@@ -23,7 +23,6 @@ import dev.multipaxos.wire.peer.Hello;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -38,14 +37,10 @@ import org.slf4j.event.Level;
  * A client's connection to one server. Whenever the connection is lost or abandoned, the link reconnects to
  * the same or another member. The link also tracks the backoff during which no requests should be sent.
  *
- * <p>A member announces a new leader only to the clients that are connected to it. A link that seeks the leader
- * therefore keeps its connection until it has the next one, and waits without a connection only after it has tried
- * every server.
- *
- * Owned by one event loop.
+ * <p>Owned by one event loop. {@link LeaderLink} reads the package-private fields, but only this class writes them.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
-public final class ServerLink implements ServerConnection.Listener, ConnectionUser, Route {
+public class ServerLink implements ServerConnection.Listener, ConnectionUser, Route {
 
     /** Receives the link's events. After each event, the link makes the {@link ClientRuntime} send the queued calls. */
     public interface User {
@@ -63,11 +58,6 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
         /** {@return whether a call other than a watch awaits its response on this link} */
         boolean awaitsResponse();
 
-        /** See {@link ConnectionUser#operates}. */
-        default boolean operates() {
-            return false;
-        }
-
         /** Called after each refusal once the servers have had no room for this client for a whole retry interval. */
         void onNoRoom();
 
@@ -80,9 +70,6 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     /** A strategy that selects the server to connect to. */
     @FunctionalInterface
     public interface Choice {
-        /** Selects the presumed leader, or else the next server in the rotation. */
-        Choice LEADER = (servers, chosen) -> chosen.accept(servers.target(servers.choose()));
-
         /**
          * Selects a server, possibly asynchronously.
          *
@@ -97,21 +84,20 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     /** The minimum pause. An immediate retry on the same member would get the same response. */
     private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(5);
 
-    private final Connector connector;
+    final Connector connector;
     private final ClientRuntime runtime;
     private final EventLoop loop;
 
-    private final Servers servers;
+    final Servers servers;
     private final WriteQueue writeQueue;
     private final User user;
     private final Choice choice;
 
     /** The attempts to connect; null unless the link is connecting. */
-    private @Nullable ConnectionRace race;
+    @Nullable
+    ConnectionRace race;
     /** The pause before the next race; null unless the link is in that pause. */
     private @Nullable Future<?> nextRace;
-    /** The number of servers that the link still tries without a pause. */
-    private int untried;
     /** The search for a direct connection; null unless {@link #admitted} is relayed. */
     private @Nullable DirectSwitch directSwitch;
 
@@ -121,7 +107,7 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     private @Nullable ServerConnection admitted;
 
     /** The address under which the server of {@link #opened} is known, even if it was reached through another. */
-    private HostPort server;
+    HostPort server;
 
     private @Nullable ConnectionActivity activity;
     private ConnectionPin.Anchor anchor = new ConnectionPin.Anchor(); // of the last connection
@@ -131,8 +117,11 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     private long cluster;
     private KnownInstance instance = new KnownInstance();
     private @Nullable ServerLink sibling; // another connection of the same client
-    private long notBeforeNanos;
-    private @Nullable Long pausedSinceNanos; // the first pause on this connection since the last result
+    long notBeforeNanos;
+
+    @Nullable
+    Long pausedSinceNanos; // the first pause on this connection since the last result
+
     private @Nullable Long fullSinceNanos; // the first refusal for lack of room since the last result
     private @Nullable String lastError; // null if nothing has failed since the last result
     private final Set<String> errorsLogged = new LinkedHashSet<>();
@@ -170,7 +159,7 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     /** Connects, and maintains a connection from then on. */
     public void start() {
         runtime.onStarting(this);
-        untried = servers.others(server).size();
+        onConnectionChanged();
         connectAfter(0);
     }
 
@@ -185,7 +174,7 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
     }
 
     /** {@return whether the link is opening its next connection, or is about to} */
-    private boolean isMoving() {
+    boolean isMoving() {
         return race != null || nextRace != null;
     }
 
@@ -277,38 +266,18 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
         loop.schedule(() -> runtime.runTask(user::onReady), pause, TimeUnit.NANOSECONDS);
     }
 
-    /** Stays with the connected member, which has become the leader, and ends the current pause. */
+    /** Stays with the connected member, and ends the current pause. */
     public void resume() {
         stopMoving();
         notBeforeNanos = connector.nanoTime();
         user.onReady();
     }
 
-    /** Moves to the leader. Returns false instead if that server has recently failed. */
-    public boolean moveTo(HostPort leader, String why) {
-        if (race != null && race.address().equals(leader)) {
-            return true;
-        } else if (!servers.prefer(leader)) {
-            return false;
-        }
+    /** Chooses the next server after a pause, and keeps the current connection until the next one is open. */
+    void moveAfter(long pauseNanos, String why) {
         stopMoving();
         lastError = server + ": " + why;
-        long pauseNanos = servers.pauseNanos();
-        connectAfter(servers.followsRedirect() ? 0 : pauseNanos);
-        return true;
-    }
-
-    /** Backs off. Then moves to the next server if this one has kept the client waiting for a retry interval. */
-    public void pauseOrMoveOn(String why) {
-        pause();
-        if (isMoving() || pausedSinceNanos == null || notBeforeNanos - pausedSinceNanos < connector.retryNanos()) {
-            return;
-        }
-        lastError = server + ": " + why;
-        if (servers.isMember(server)) { // At another address, a load balancer may pick another member.
-            servers.skip(server);
-        }
-        connectAfter(Math.max(0, notBeforeNanos - connector.nanoTime()));
+        connectAfter(pauseNanos);
     }
 
     private void stopMoving() {
@@ -408,13 +377,16 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
         if (admitted != null) {
             pause();
         } else if (opened == null) { // Otherwise a connection is closing, and onClosed continues.
-            long pauseNanos = servers.pauseNanos();
-            connectAfter(choice == Choice.LEADER && untried > 0 ? 0 : pauseNanos);
-            untried = Math.max(0, untried - 1);
+            connectAfter(pauseAfterFailedRace());
         }
         if (code == ErrorCode.TOO_MANY_CLIENTS && admitted == null) {
             onRefusedAsFull(address);
         }
+    }
+
+    /** Records a failure, and returns the pause in nanoseconds before a link without a connection tries again. */
+    long pauseAfterFailedRace() {
+        return servers.pauseNanos();
     }
 
     private void onRefusedAsFull(HostPort address) {
@@ -424,20 +396,6 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
                 && servers.failures() > servers.others(address).size()) {
             loop.execute(() -> runtime.runTask(user::onNoRoom));
         }
-    }
-
-    @Override
-    public List<HostPort> onTargetFull(HostPort address) {
-        if (choice != Choice.LEADER) {
-            return List.of();
-        }
-        leave("the leader has no room for this client"); // The relayed connection may need the slot of this one.
-        return servers.others(address);
-    }
-
-    @Override
-    public boolean operates() {
-        return user.operates();
     }
 
     @Override
@@ -460,7 +418,6 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
 
     private void adopt(HostPort address, ConnectionAttempt winner) {
         server = address;
-        untried = 0;
         pausedSinceNanos = null;
         ConnectionActivity measured = new ConnectionActivity(connector.nanoTime(), winner.handshakeNanos());
         activity = measured;
@@ -477,6 +434,7 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
         }
         Hello.Member member = winner.hello();
         admitted = connection;
+        onConnectionChanged();
         node = member.from();
         knowsChanges = member.levels().covers(FeatureLevels.MEMBERS);
         knowsReads = member.levels().covers(FeatureLevels.READS);
@@ -588,18 +546,22 @@ public final class ServerLink implements ServerConnection.Listener, ConnectionUs
         if (admitted != null) {
             connector.responses().onConnectionLost();
             lastError = server + ": the connection was lost";
-            if (choice == Choice.LEADER && !gone.wasRefused() && !gone.hasTimedOut()) {
-                servers.skip(server); // Perhaps only the connection has failed, so a redirect to the server counts.
-            } else {
-                servers.failed(server);
-            }
+            onLost(gone);
         }
         forget(gone);
-        untried = servers.others(server).size();
+        onConnectionChanged();
         if (!isMoving()) {
             long pauseNanos = servers.pauseNanos();
             connectAfter(pausedSinceNanos == null ? pauseNanos : 0); // One pause for each connection suffices.
         }
         runtime.handle(user::onDisconnected);
     }
+
+    /** Records the loss of a connection that the link has not left. */
+    void onLost(ServerConnection gone) {
+        servers.failed(server);
+    }
+
+    /** Called at the start, and whenever the link has gained a connection or is left without one. */
+    void onConnectionChanged() {}
 }

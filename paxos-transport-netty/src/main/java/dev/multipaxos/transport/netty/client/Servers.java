@@ -135,14 +135,13 @@ public final class Servers {
      * once there have been more consecutive redirects than there are servers.
      */
     public HostPort choose() {
-        HostPort preferred = leader;
         HostPort passed = skipped;
+        followed = followsRedirect() ? leader : null;
         skipped = null;
         leader = null;
-        followed = null;
-        if (preferred != null && ++leadersInTurn <= known.size()) {
-            followed = preferred;
-            return preferred;
+        if (followed != null) {
+            leadersInTurn++;
+            return followed;
         }
         leadersInTurn = 0;
         turn = (turn + 1) % known.size();

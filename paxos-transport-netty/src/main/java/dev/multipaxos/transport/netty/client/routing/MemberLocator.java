@@ -5,6 +5,7 @@ import dev.multipaxos.transport.netty.client.ClientCall;
 import dev.multipaxos.transport.netty.client.ClientRuntime;
 import dev.multipaxos.transport.netty.client.Connector;
 import dev.multipaxos.transport.netty.client.GroupClient;
+import dev.multipaxos.transport.netty.client.LeaderLink;
 import dev.multipaxos.transport.netty.client.Locator;
 import dev.multipaxos.transport.netty.client.MembersCalls;
 import dev.multipaxos.transport.netty.client.ParkedConnections;
@@ -34,7 +35,7 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
 
     private final Connector connector;
     private final ClientRuntime runtime;
-    private final ServerLink leader;
+    private final LeaderLink leader;
     private final ServerLink nearest;
     private final KnownMembershipVersion leaderVersion = new KnownMembershipVersion();
     private final KnownMembershipVersion nearestVersion = leaderVersion.forAnotherConnection();
@@ -46,7 +47,7 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
     public MemberLocator(Connector connector, ClientRuntime runtime) {
         this.connector = connector;
         this.runtime = runtime;
-        this.leader = new ServerLink(connector, runtime, new LeaderEvents(), ServerLink.Choice.LEADER);
+        this.leader = new LeaderLink(connector, runtime, new LeaderEvents(), this::hasMembershipCalls);
         this.nearest = new ServerLink(
                 connector, runtime, new NearestEvents(), new NearestMemberSelector(connector, this::nearestMember));
         this.nearest.pairWith(leader);
@@ -73,6 +74,10 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
     @Override
     public boolean isWithoutLeader(long now) {
         return !leader.isReady(now);
+    }
+
+    private boolean hasMembershipCalls() {
+        return !membershipCalls.isEmpty();
     }
 
     private int nearestMember() {
@@ -152,7 +157,7 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
 
     /** {@return whether any pending call requires a member that knows the latest membership} */
     private boolean wantsLatest() {
-        return calls.hasCommands() || calls.queries().wantLatest() || !membershipCalls.isEmpty();
+        return calls.hasCommands() || calls.queries().wantLatest() || hasMembershipCalls();
     }
 
     private static void leaveLagging(ServerLink link) {
@@ -167,7 +172,7 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
         }
         // Leave a member that cannot handle the pending membership calls. That is unnecessary while a command or query
         // needs the leader, because the client is then redirected to the leader anyway.
-        if (!membershipCalls.isEmpty() && !leader.knowsChanges() && !calls.needsLeader()) {
+        if (hasMembershipCalls() && !leader.knowsChanges() && !calls.needsLeader()) {
             leader.leave("it does not support membership changes");
         }
     }
@@ -258,11 +263,6 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
         }
 
         @Override
-        public boolean operates() {
-            return !membershipCalls.isEmpty();
-        }
-
-        @Override
         public void onNoRoom() {
             calls.failWithoutRoom(leader.lastError());
         }
@@ -293,7 +293,7 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
                 membershipCalls.onDescription(members);
                 if (membershipCalls.isRedirect(members)) {
                     onNotLeader(new ClientMessage.NotLeader(0, members.leader(), members.addresses()));
-                } else if (members.stale() && members.id() != 0 && !membershipCalls.isEmpty()) {
+                } else if (members.stale() && members.id() != 0 && hasMembershipCalls()) {
                     leaveStale(members, addresses.get(members.leader()));
                 }
             }
@@ -334,7 +334,7 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
                 return;
             } else if (notLeader.id() == 0 && notLeader.leader() == leader.node()) {
                 leader.resume();
-            } else if (notLeader.id() != 0 || !membershipCalls.isEmpty()) {
+            } else if (notLeader.id() != 0 || hasMembershipCalls()) {
                 leader.pauseOrMoveOn("it knows no leader");
             } else {
                 leader.pause();
