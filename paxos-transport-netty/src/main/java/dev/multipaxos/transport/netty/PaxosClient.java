@@ -20,7 +20,6 @@ import dev.multipaxos.transport.netty.client.RemoteCalls;
 import dev.multipaxos.transport.netty.client.connect.ClientSettings;
 import dev.multipaxos.transport.netty.client.routing.MemberLocator;
 import dev.multipaxos.transport.netty.io.HostPort;
-import dev.multipaxos.transport.netty.io.OwnThread;
 import dev.multipaxos.transport.netty.tls.Certificates;
 import java.io.IOException;
 import java.time.Duration;
@@ -360,7 +359,7 @@ public final class PaxosClient<C, R extends @Nullable Object> implements RemoteG
             check(problems, group >= 1, "group " + group + " must be positive");
             Certificates certificates = null;
             try {
-                certificates = tls == null ? null : loadCertificates(tls);
+                certificates = tls == null ? null : Certificates.load(tls.settings(), "paxos-client");
             } catch (IOException e) {
                 problems.add(String.valueOf(e.getMessage()));
             }
@@ -381,10 +380,6 @@ public final class PaxosClient<C, R extends @Nullable Object> implements RemoteG
                     keepAliveInterval,
                     nativeEpoll,
                     certificates);
-        }
-
-        private static Certificates loadCertificates(Tls tls) throws IOException {
-            return OwnThread.call("paxos-client-start", () -> new Certificates(tls.settings(), "paxos-client-tls"));
         }
 
         private static void checkDuration(List<String> problems, String name, Duration value) {

@@ -113,7 +113,7 @@ class MachineCertificatesTest extends LeakChecked {
     @Test
     void a_renewal_that_would_disconnect_the_member_is_not_used() throws IOException {
         Tls tls = issue(1, "DNS:meta-0.svc").withMembers(MEMBERS).withClients("app.svc");
-        try (Certificates certificates = new Certificates(tls.settings(), "tls-test");
+        try (Certificates certificates = Certificates.load(tls.settings(), "test");
                 FakeNode waiter = new FakeNode(1, NettyOptions.defaults())) {
             X509Certificate first = certificates.own();
             certificates.begin(() -> 1);

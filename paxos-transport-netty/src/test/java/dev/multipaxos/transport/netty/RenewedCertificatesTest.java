@@ -147,7 +147,7 @@ class RenewedCertificatesTest extends LeakChecked {
         Path files = directory.resolve("node-1");
         Tls tls = authority.sign(ONE).files(files, authority).withCheckEvery(Duration.ofMillis(20));
         try (FakeNode two = started(2, authority.sign(TWO));
-                Certificates certificates = new Certificates(tls.settings(), "tls-test")) {
+                Certificates certificates = Certificates.load(tls.settings(), "test")) {
             certificates.begin(() -> 1);
             BigInteger former = certificates.own().getSerialNumber();
             authority.sign(TWO).files(files, authority);

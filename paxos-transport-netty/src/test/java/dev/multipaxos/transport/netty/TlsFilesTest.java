@@ -45,7 +45,7 @@ class TlsFilesTest {
     private Path directory;
 
     private static LoadedTlsContext read(Tls tls) throws IOException {
-        try (Certificates certificates = new Certificates(tls.settings(), "tls-test")) {
+        try (Certificates certificates = Certificates.load(tls.settings(), "test")) {
             assertThat(certificates.own()).isNotNull();
         }
         List<byte[]> contents = new ArrayList<>();

@@ -16,24 +16,18 @@ public final class HandshakeIdentity {
 
     /** {@return the node id that the sender claims, or 0 for a client or an unreadable hello} */
     public static int node(Bytes hello) {
-        try {
-            return HelloCodec.decode(hello) instanceof Hello.Member member ? member.from() : 0;
-        } catch (WireException e) {
-            // The layer above decides whether to reject a hello that this class cannot read.
-            return 0;
-        }
+        return decode(hello) instanceof Hello.Member member ? member.from() : 0;
     }
 
     /** {@return the hello if it is a client's request for a particular member; otherwise null} */
     public static Hello.@Nullable Client forMember(Bytes hello) {
-        Hello.Client client = client(hello);
-        return client != null && client.member() != 0 ? client : null;
+        return decode(hello) instanceof Hello.Client client && client.member() != 0 ? client : null;
     }
 
-    /** {@return the hello if it is a client's; otherwise null} */
-    public static Hello.@Nullable Client client(Bytes hello) {
+    /** {@return the hello, or null if it is unreadable} The layer above decides whether to reject such a hello. */
+    public static @Nullable Hello decode(Bytes hello) {
         try {
-            return HelloCodec.decode(hello) instanceof Hello.Client client ? client : null;
+            return HelloCodec.decode(hello);
         } catch (WireException e) {
             return null;
         }

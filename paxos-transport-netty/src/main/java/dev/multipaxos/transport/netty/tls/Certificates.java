@@ -1,6 +1,7 @@
 package dev.multipaxos.transport.netty.tls;
 
 import dev.multipaxos.spi.CertificateStatus;
+import dev.multipaxos.transport.netty.io.OwnThread;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.PeerText;
 import io.netty.buffer.ByteBufAllocator;
@@ -54,10 +55,14 @@ public final class Certificates implements AutoCloseable {
      * Reads the files.
      *
      * @param settings the TLS configuration, which specifies the files
-     * @param threadNames the name for the threads that do the slow TLS work
+     * @param threadPrefix the start of the names of the threads that read the files and do the slow TLS work
      * @throws IOException if a file is invalid; the message gives the file and the remedy
      */
-    public Certificates(TlsSettings settings, String threadNames) throws IOException {
+    public static Certificates load(TlsSettings settings, String threadPrefix) throws IOException {
+        return OwnThread.call(threadPrefix + "-start", () -> new Certificates(settings, threadPrefix + "-tls"));
+    }
+
+    private Certificates(TlsSettings settings, String threadNames) throws IOException {
         this.settings = settings;
         this.threads = new TlsThreads(threadNames);
         this.contents = contents();

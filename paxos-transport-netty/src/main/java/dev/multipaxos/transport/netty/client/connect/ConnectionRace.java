@@ -90,10 +90,7 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
     }
 
     private void onTimer() {
-        if (isDone) {
-            return;
-        }
-        if (isTargetBusy()) {
+        if (isDone || isTargetBusy()) {
             return;
         }
         ConnectionAttempt waiting = running.stream()
@@ -113,7 +110,7 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
                 tryGateway(alternatives.isEmpty() ? waiting.server() : alternatives.remove());
             }
         } else if (!alternatives.isEmpty()) {
-            tryNext();
+            tryGateway(alternatives.remove());
         } else if (running.stream().anyMatch(attempt -> attempt != direct)) {
             tryNextAfter(Dialer.HEAD_START_NANOS); // On a distant link, the relay has not responded yet.
         }
@@ -132,10 +129,6 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
 
     private boolean mayRepeat() {
         return !hasResponded && !isTargetFull && repeats < REPEATS_MAX;
-    }
-
-    private void tryNext() {
-        tryGateway(alternatives.remove());
     }
 
     private void tryGateway(HostPort gateway) {
@@ -202,7 +195,7 @@ public final class ConnectionRace implements ConnectionAttempt.Owner {
             isRelayFull = attempt.errorCode() == ErrorCode.TOO_MANY_CLIENTS;
         }
         if (isTargetFull ? !alternatives.isEmpty() : attempt == direct && isRelayPromising()) {
-            tryNext();
+            tryGateway(alternatives.remove());
         } else if (running.isEmpty()) {
             fail(direct.error());
         } else if (attempt != direct && attempt.isMemberUnreachable() && !hasResponded && anyMember == null) {
