@@ -14,7 +14,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.slf4j.LoggerFactory;
 
-/** Captures the log of each test, and fails the class if one of its tests has leaked a buffer. */
+/**
+ * Captures the log of each test, and fails the class if one of its tests has leaked a buffer. The methods that JUnit
+ * calls are public, because Surefire opens only the packages of the selected tests.
+ */
 @SuppressWarnings({"exports", "missing-explicit-ctor"}) // Public only for tests in other packages.
 public abstract class LeakChecked {
 
@@ -44,7 +47,7 @@ public abstract class LeakChecked {
     }
 
     @BeforeEach
-    void readTheLog() {
+    public void readTheLog() {
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.PARANOID);
         LOG.clear();
         ((Logger) LoggerFactory.getLogger("dev.multipaxos")).setLevel(Level.INFO);
@@ -55,7 +58,7 @@ public abstract class LeakChecked {
 
     /** Runs once per class, because the collections take longer than most tests. A report names the allocation. */
     @AfterAll
-    static void no_buffer_has_leaked() {
+    public static void no_buffer_has_leaked() {
         // Netty reports a leaked buffer at the first allocation after the buffer was garbage-collected.
         for (int i = 0; i < 3; i++) {
             System.gc();
