@@ -363,11 +363,6 @@ public class ServerLink implements ServerConnection.Listener, ConnectionUser, Ro
     }
 
     @Override
-    public boolean isClosed() {
-        return closed;
-    }
-
-    @Override
     public void onUnreachable(HostPort address, ErrorCode code, String why) {
         race = null;
         servers.failed(address);

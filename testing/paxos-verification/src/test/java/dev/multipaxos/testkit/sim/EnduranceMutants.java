@@ -36,8 +36,8 @@ final class EnduranceMutants {
                                 "HINTS_FOLLOWED_FOR_EVER",
                                 "a client follows the leader hints of two members that name each other, and"
                                         + " never tries the third",
-                                "preferred != null && ++leadersInTurn <= known.size()",
-                                "preferred != null")
+                                "leader != null && leadersInTurn < known.size()",
+                                "leader != null")
                         .foundBy(
                                 "transport.netty.client.ServersTest.a_redirect_loop_between_two_servers_does_not_keep_the_client_from_the_third"),
                 runtime(

@@ -46,6 +46,4 @@ public interface ConnectionUser {
 
     /** Replaces the relayed connection with a direct connection to the same member. */
     void replaceConnection(ConnectionAttempt direct);
-
-    boolean isClosed();
 }

@@ -165,9 +165,4 @@ class ConnectionRaceTest implements ConnectionUser {
 
     @Override
     public void replaceConnection(ConnectionAttempt direct) {}
-
-    @Override
-    public boolean isClosed() {
-        return false;
-    }
 }
