@@ -1,7 +1,6 @@
 package dev.multipaxos;
 
 import dev.multipaxos.core.Ballot;
-import dev.multipaxos.runtime.monitoring.PortGaps;
 import dev.multipaxos.spi.ClientConnections;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.wire.PeerText;
@@ -385,21 +384,6 @@ public final class NodeStatus extends NodeStatusProperties {
     /** Durations below this value are omitted from the string form. */
     private static final long SHOWN_MILLIS = 100;
 
-    static {
-        PortGaps.register(new PortGaps() {
-            @Override
-            public List<String> of(NodeStatus status) {
-                return status.portGaps();
-            }
-
-            @Override
-            public NodeStatusBuilder set(NodeStatusBuilder builder, List<String> gaps) {
-                builder.portGaps = List.copyOf(gaps);
-                return builder;
-            }
-        });
-    }
-
     private final NodeStatusValues values;
 
     NodeStatus(NodeStatusBuilder from) {
@@ -702,8 +686,8 @@ public final class NodeStatus extends NodeStatusProperties {
         return values.security;
     }
 
-    /** {@return what the storage and the transport cannot do} Applications see this in the {@link #health}. */
-    List<String> portGaps() {
+    /** {@return a description of each optional method that the storage or transport lacks, but should have} */
+    public List<String> portGaps() {
         return values.portGaps;
     }
 

@@ -463,6 +463,12 @@ public final class NodeStatusBuilder {
         return this;
     }
 
+    /** Sets {@link NodeStatus#portGaps}. The default is empty. */
+    public NodeStatusBuilder portGaps(List<String> portGaps) {
+        this.portGaps = List.copyOf(portGaps);
+        return this;
+    }
+
     /** {@return a status with the values of this builder} */
     public NodeStatus build() {
         return new NodeStatus(this);

@@ -17,6 +17,7 @@ import dev.multipaxos.operator.restore.SurvivorSource;
 import dev.multipaxos.runtime.host.catalog.GroupBootstrap;
 import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.runtime.peer.BootstrapCheck;
+import dev.multipaxos.runtime.startup.PortCheck;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.BootstrapConfig;
@@ -392,8 +393,7 @@ public final class Restoration implements AutoCloseable {
                 keepsSessions);
         Bytes stored = storage.foundingRecord();
         if (stored == null) {
-            throw new IOException(storage + " cannot report whether it is empty, which a restore needs: it must"
-                    + " override DurableStorage.foundingRecord");
+            throw PortCheck.lacks(storage, "foundingRecord", "a restore");
         } else if (stored.length() > 0) {
             throw new IOException(storage + " is not empty: restore into an empty directory");
         }

@@ -28,7 +28,7 @@ public record DiskSpace(Level level, long usableBytes, String reason) {
     /** The free space of a storage that cannot fill up or cannot measure its free space. */
     public static final DiskSpace PLENTY = new DiskSpace(Level.PLENTY, Long.MAX_VALUE);
 
-    /** The result of the default method. The runtime recognizes it by the end of the reason. */
+    /** The result of the default method. The runtime reads this field by its name. */
     static final DiskSpace UNKNOWN =
             new DiskSpace(Level.PLENTY, Long.MAX_VALUE, "unknown, because the storage lacks DurableStorage.space");
 

@@ -88,7 +88,6 @@ public interface Transport extends AutoCloseable {
      * @param hello the hello to send; the one that comes back is not validated
      */
     default void ask(String address, Bytes hello, Bytes request, Answer answer) {
-        // The runtime recognizes this default by the end of the message.
         answer.failed("cannot send a request to " + address + ": " + getClass().getName()
                 + " does not support requests to an address with an unknown node id; it must override"
                 + " Transport.ask");

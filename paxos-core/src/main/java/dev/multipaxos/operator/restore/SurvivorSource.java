@@ -10,6 +10,7 @@ import dev.multipaxos.operator.SurvivingStores.Replica;
 import dev.multipaxos.runtime.execution.SnapshotInput;
 import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.runtime.journal.LogExtent;
+import dev.multipaxos.runtime.startup.PortCheck;
 import dev.multipaxos.runtime.startup.RecordedStores;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
@@ -84,8 +85,7 @@ public final class SurvivorSource implements RestoreSource {
         BootstrapConfig bootstrapConfig = bootstrapConfigOf(storage);
         int node = storage.node();
         if (node < 0) {
-            throw new IOException(storage + " does not report its node id, which a recovery needs: it must override"
-                    + " DurableStorage.node");
+            throw PortCheck.lacks(storage, "node", "a recovery");
         }
         storage.salvage();
         long storageId = storage.open(node, Objects.requireNonNull(storage.foundingRecord()))
@@ -121,8 +121,7 @@ public final class SurvivorSource implements RestoreSource {
     public static BootstrapConfig bootstrapConfigOf(DurableStorage storage) throws IOException {
         Bytes stored = storage.foundingRecord();
         if (stored == null) {
-            throw new IOException(storage + " does not report its founding record, which a recovery needs: it must"
-                    + " override DurableStorage.foundingRecord and node");
+            throw PortCheck.lacks(storage, "foundingRecord and node", "a recovery");
         } else if (stored.length() == 0) {
             throw new IOException(storage + " is empty");
         }

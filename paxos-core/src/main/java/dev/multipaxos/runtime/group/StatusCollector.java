@@ -16,7 +16,6 @@ import dev.multipaxos.runtime.leadership.SlowdownDetector;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
-import dev.multipaxos.runtime.monitoring.PortGaps;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.runtime.store.StoreFileCheck;
@@ -71,8 +70,7 @@ final class StatusCollector {
         boolean runsAsNode = why == null && !environment.isHosted();
         SlowdownDetector.View slow = runsAsNode ? assembly.slowdowns().view() : SlowdownDetector.View.NONE;
         boolean lags = why == null && executed < view.knownUpTo();
-        NodeStatusBuilder status = NodeStatus.builder();
-        PortGaps.access().set(status, portGaps);
+        NodeStatusBuilder status = NodeStatus.builder().portGaps(portGaps);
         if (stores != null && settings.stateMachine() instanceof StoreReporter reporter) {
             stores.addTo(status, List.of(List.of(reporter)));
         }

@@ -46,7 +46,6 @@ import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.runtime.snapshot.Throttle;
 import dev.multipaxos.runtime.startup.ClusterDiscovery;
 import dev.multipaxos.runtime.startup.Launcher;
-import dev.multipaxos.runtime.startup.PortCheck;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.util.FileErrors;
@@ -113,7 +112,7 @@ public final class HostRuntime {
     public static HostRuntime start(HostSettings settings) {
         boolean interrupted = Thread.interrupted(); // An interrupt would close the file channels.
         try {
-            HostRuntime host = open(settings, TimeSource.SYSTEM, new PortCheck());
+            HostRuntime host = open(settings, TimeSource.SYSTEM);
             host.run();
             return host;
         } catch (IOException | RuntimeException e) {
@@ -135,21 +134,13 @@ public final class HostRuntime {
      *     released
      */
     public static HostRuntime open(HostSettings settings, TimeSource time) throws IOException {
-        return open(settings, time, null);
-    }
-
-    private static HostRuntime open(HostSettings settings, TimeSource time, @Nullable PortCheck ports)
-            throws IOException {
         Mailbox<HostLoop> mailbox = new Mailbox<>(settings.options().limits.arrivingBytes());
         HostTransport transport = new HostTransport(settings.options().transport(), mailbox);
         HostAssembly parts = null;
         try {
-            parts = assemble(settings, time, mailbox, transport, ports);
+            parts = assemble(settings, time, mailbox, transport);
             HostRuntime host = new HostRuntime(parts);
             NodeStart.listen(parts.catalogRuntime());
-            if (ports != null) {
-                parts.catalogRuntime().reportPortGaps("host", ports);
-            }
             LOG.info("host {} has {} groups", parts.self(), host.groups().size());
             return host;
         } catch (IOException | RuntimeException | Error e) {
@@ -162,11 +153,7 @@ public final class HostRuntime {
     }
 
     private static HostAssembly assemble(
-            HostSettings settings,
-            TimeSource time,
-            Mailbox<HostLoop> mailbox,
-            HostTransport transport,
-            @Nullable PortCheck ports)
+            HostSettings settings, TimeSource time, Mailbox<HostLoop> mailbox, HostTransport transport)
             throws IOException {
         MemberOptions options = settings.options();
         BatchQueue<JournalWrites> writers = new BatchQueue<>();
@@ -191,9 +178,6 @@ public final class HostRuntime {
         if (completed.node() > HostEntry.ID_MAX) {
             throw new IOException("the next host id is " + completed.node() + ", but the maximum is " + HostEntry.ID_MAX
                     + ": specify an id that was never used, with join(new Member(id, address), …)");
-        }
-        if (ports != null) {
-            ports.beforeOpen(options.storage());
         }
         ProposalPause pause = new ProposalPause();
         NodeRuntime<CatalogCommand, CatalogResult> node = NodeRuntime.open(completed, new Wiring() {

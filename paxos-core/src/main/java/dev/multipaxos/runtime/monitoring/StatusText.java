@@ -130,8 +130,8 @@ public final class StatusText {
         NodeStatus.Load load = status.load();
         NodeStatus.Peers peers = status.peers();
         NodeStatus.Members members = status.membership();
-        PortGaps gaps = PortGaps.access();
-        return gaps.set(NodeStatus.builder(), fields.texts("portGap", gaps.of(status)))
+        return NodeStatus.builder()
+                .portGaps(fields.texts("portGap", status.portGaps()))
                 .role(fields.constant("role", status.role()))
                 .node(fields.integer("node", status.node()))
                 .group(fields.integer("group", status.group()))

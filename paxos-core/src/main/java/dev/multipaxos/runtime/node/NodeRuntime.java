@@ -36,8 +36,10 @@ import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.util.Delays;
 import dev.multipaxos.util.OneLineLog;
+import dev.multipaxos.wire.BootstrapConfig;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -92,7 +94,10 @@ public final class NodeRuntime<C, R> {
         this.time = wiring.time();
         this.environment = new NodeEnvironment(settings, wiring);
         environment.storeLifecycle().manage(settings.stateMachine());
+        boolean checksPorts = time == TimeSource.SYSTEM; // The simulator skips these checks.
+        List<String> gaps = new ArrayList<>();
         try {
+            gaps.addAll(checksPorts ? PortCheck.beforeOpen(start.bootstrap(), settings.storage()) : List.of());
             this.group = GroupStart.open(settings, start, environment, wiring, progress);
         } catch (Throwable failure) {
             environment.storeLifecycle().close();
@@ -110,6 +115,12 @@ public final class NodeRuntime<C, R> {
         this.callbacks = environment.callbacks();
         this.listenerDispatcher = environment.listener();
         this.guard = new OutOfMemoryGuard(this::fail, settings.listener()::stopped);
+        if (checksPorts) {
+            gaps.addAll(PortCheck.afterReplay(settings.storage(), settings.transport()));
+            reportPortGaps(gaps);
+            // Only a write reveals this method's default. Each start writes the feature levels.
+            assembly.storage().writer().onRequirementDropped(() -> reportPortGaps(List.of(PortCheck.NO_REQUIRE)));
+        }
     }
 
     /** The lowest valid budget is accepted in any heap, because a light load does not use it up. */
@@ -158,20 +169,11 @@ public final class NodeRuntime<C, R> {
         return environment.journal();
     }
 
-    /**
-     * Reports what the storage and the transport cannot do, once in the log and from now on in the health.
-     *
-     * @param kind "node" or "host"
-     */
-    public void reportPortGaps(String kind, PortCheck check) {
-        report(kind, check.finish(settings.storage(), settings.transport()));
-        // Only a write reveals this method's default. Each start writes the feature levels.
-        assembly.storage().writer().onRequirementDropped(() -> report(kind, List.of(PortCheck.NO_REQUIRE)));
-    }
-
-    private void report(String kind, List<String> gaps) {
+    /** Reports what the storage and the transport cannot do, once in the log and from now on in the health. */
+    private void reportPortGaps(List<String> gaps) {
         if (!gaps.isEmpty()) {
             group.addPortGaps(gaps);
+            String kind = settings.group() == BootstrapConfig.CATALOG ? "host" : "node";
             LOG.warn("{} {}: {}. {}", kind, settings.node(), String.join("; ", gaps), PortGaps.ADVICE);
         }
     }

@@ -17,7 +17,6 @@ import dev.multipaxos.runtime.startup.ClusterJoin;
 import dev.multipaxos.runtime.startup.EarlyTransport;
 import dev.multipaxos.runtime.startup.Launcher;
 import dev.multipaxos.runtime.startup.MemberStart;
-import dev.multipaxos.runtime.startup.PortCheck;
 import dev.multipaxos.runtime.store.Resources;
 import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.util.OneLineLog;
@@ -87,8 +86,6 @@ public final class NodeStart {
             NodeServiceLink<C, R> link = new NodeServiceLink<>(
                     settings.stateMachine(), settings.timing().callDeadline());
             MemberStart start = MemberStart.of(settings);
-            PortCheck ports = new PortCheck();
-            ports.beforeOpen(settings.storage());
             int commandBytesMax = start.bootstrap().record().valueBytesMax();
             hasRuntime = true;
             NodeRuntime<C, R> node = new NodeRuntime<>(
@@ -96,7 +93,7 @@ public final class NodeStart {
                     start,
                     Wiring.DIRECT,
                     new GroupStart.Progress<>(executed, execution -> link.attach(execution, commandBytesMax)));
-            run(settings, node, executed, link, ports);
+            run(settings, node, executed, link);
             machine.runs(node.group());
             runs = true;
             return node;
@@ -180,15 +177,10 @@ public final class NodeStart {
 
     /** Runs an assembled node. Closes the node if it fails to start. */
     private static <C, R> void run(
-            NodeSettings<C, R> settings,
-            NodeRuntime<C, R> node,
-            AtomicBoolean executed,
-            NodeServiceLink<C, R> link,
-            PortCheck ports)
+            NodeSettings<C, R> settings, NodeRuntime<C, R> node, AtomicBoolean executed, NodeServiceLink<C, R> link)
             throws IOException {
         try {
             listen(node);
-            node.reportPortGaps("node", ports);
             link.connect(node.group());
             executed.set(true); // the first threads may execute commands even if a later thread fails to start
             node.run(); // the last step, so that an earlier failure leaves only storage and transport to close

@@ -104,7 +104,7 @@ final class StatusSurvey<T> {
         @Override
         public void failed(String why) {
             LOG.debug("member {} did not report its status: {}", member, why);
-            if (PortCheck.isAskMissing(why)) {
+            if (PortCheck.isInDefaultAsk()) {
                 unasked.add(member);
             }
             status.complete(Optional.empty());

@@ -35,9 +35,14 @@ import java.util.stream.Collectors;
  * @param encoded the stored encoding of {@code record}
  * @param configured the configuration of this start
  * @param asWritten the configuration of this start, with addresses exactly as they were given
+ * @param isReported whether the storage reports its bootstrap configuration
  */
 public record BootstrapCheck(
-        BootstrapConfig record, Bytes encoded, BootstrapConfig configured, BootstrapConfig asWritten) {
+        BootstrapConfig record,
+        Bytes encoded,
+        BootstrapConfig configured,
+        BootstrapConfig asWritten,
+        boolean isReported) {
 
     /**
      * Reads the bootstrap configuration from the storage, which is not open yet.
@@ -61,7 +66,7 @@ public record BootstrapCheck(
         }
         BootstrapConfig configured = withAddresses(asWritten, Address::plain);
         if (stored.length() == 0) {
-            return new BootstrapCheck(configured, BootstrapConfigCodec.encode(configured), configured, asWritten);
+            return new BootstrapCheck(configured, BootstrapConfigCodec.encode(configured), configured, asWritten, true);
         }
         try {
             BootstrapConfig record = BootstrapConfigCodec.decode(stored);
@@ -70,7 +75,7 @@ public record BootstrapCheck(
             // restored from (its origin), so take both from the stored record.
             asWritten = asWritten.withOrigin(record.origin()).withName(record.name());
             configured = configured.withOrigin(record.origin()).withName(record.name());
-            return new BootstrapCheck(record, stored, record.equals(asWritten) ? record : configured, asWritten);
+            return new BootstrapCheck(record, stored, record.equals(asWritten) ? record : configured, asWritten, true);
         } catch (WireException e) {
             throw new StorageException(
                     StorageException.Code.UNKNOWN_VERSION,
@@ -101,7 +106,7 @@ public record BootstrapCheck(
     private static BootstrapCheck found(Bytes encoded) {
         try {
             BootstrapConfig record = BootstrapConfigCodec.decode(encoded);
-            return new BootstrapCheck(record, encoded, record, record);
+            return new BootstrapCheck(record, encoded, record, record, true);
         } catch (WireException e) {
             throw new IllegalStateException("cannot decode a founding record that was decoded before", e);
         }
@@ -109,7 +114,7 @@ public record BootstrapCheck(
 
     /** {@return the check for a bootstrap configuration that the caller supplies, instead of one read from storage} */
     public static BootstrapCheck of(BootstrapConfig record) {
-        return new BootstrapCheck(record, BootstrapConfigCodec.encode(record), record, record);
+        return new BootstrapCheck(record, BootstrapConfigCodec.encode(record), record, record, false);
     }
 
     private static BootstrapConfig configured(NodeSettings<?, ?> settings) {

@@ -64,16 +64,13 @@ public final class ClusterJoin {
             throws IOException {
         Bytes stored = settings.storage().foundingRecord();
         if (stored == null) {
-            throw new IOException(
-                    settings.storage() + " does not report its founding record, which join(…) and cluster(…) need: it"
-                            + " must override DurableStorage.foundingRecord and node");
+            throw PortCheck.lacks(settings.storage(), "foundingRecord and node", "join(…) or cluster(…)");
         }
         try {
             if (stored.length() > 0) {
                 int node = settings.node() == 0 ? settings.storage().node() : settings.node();
                 if (node < 0) {
-                    throw new IOException(settings.storage() + " does not report its node id, and none was given: it"
-                            + " must override DurableStorage.node");
+                    throw PortCheck.lacks(settings.storage(), "node", "a start without a node id");
                 }
                 checkName(
                         settings,
@@ -177,7 +174,7 @@ public final class ClusterJoin {
             try {
                 return seedRequests.described.get(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
             } catch (TimeoutException e) {
-                if (PortCheck.isAskMissing(seedRequests.errors())) {
+                if (seedRequests.isAskMissing) {
                     throw new IOException("join(…) cannot query its seeds: " + seedRequests.errors());
                 } else if (System.nanoTime() - deadline >= 0) {
                     throw new IOException("no seed returned the member list: " + seedRequests.errors()
@@ -198,6 +195,7 @@ public final class ClusterJoin {
         final CompletableFuture<ClientMessage.Description> described = new CompletableFuture<>();
         final Set<String> open = ConcurrentHashMap.newKeySet();
         private final Map<String, String> errors = new ConcurrentHashMap<>(); // the last error of each seed
+        volatile boolean isAskMissing;
 
         Transport.Answer to(String seed) {
             return new Transport.Answer() {
@@ -217,6 +215,7 @@ public final class ClusterJoin {
 
                 @Override
                 public void failed(String why) {
+                    isAskMissing = PortCheck.isInDefaultAsk();
                     errors.put(seed, why);
                     open.remove(seed);
                 }

@@ -1,82 +1,92 @@
 package dev.multipaxos.runtime.startup;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.peer.BootstrapCheck;
 import dev.multipaxos.runtime.peer.LoopbackSpellings;
+import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.ForwardingTransport;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.util.OneLineLog;
+import java.io.IOException;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the optional methods that a member's storage and transport lack, among those that every member needs after a
  * failure. It recognizes a default of the storage by its result, and that of {@code ask} by reflection (decision 107).
- * Used for one start, by the thread that starts the member.
  */
 public final class PortCheck {
     /** The description of a storage that does not keep what it is given by {@link DurableStorage#require}. */
     public static final String NO_REQUIRE = "the storage lacks DurableStorage.require or required, so a restart forgets"
             + " if the cluster has refused it as an old or diverged copy";
 
-    private final List<String> gaps = new ArrayList<>();
+    private PortCheck() {}
 
-    /** Checks the methods that may be called only before the storage is opened. */
-    public void beforeOpen(DurableStorage storage) {
+    /** {@return the missing methods among those that may be called only before the storage is opened} */
+    public static List<String> beforeOpen(BootstrapCheck bootstrap, DurableStorage storage) {
         try {
-            if (storage.foundingRecord() == null) {
-                gaps.add("the storage lacks DurableStorage.foundingRecord, so it cannot be used to replace a member,"
-                        + " restore a backup or recover the cluster");
+            if (!bootstrap.isReported()) {
+                return List.of("the storage lacks DurableStorage.foundingRecord, so it cannot be used to replace a"
+                        + " member, restore a backup or recover the cluster");
             } else if (storage.node() < 0) {
-                gaps.add("the storage lacks DurableStorage.node, so it cannot be used to recover the cluster, or to"
-                        + " restart a member that was not given its id");
+                return List.of("the storage lacks DurableStorage.node, so it cannot be used to recover the cluster, or"
+                        + " to restart a member that was not given its id");
             }
         } catch (StorageException | RuntimeException e) {
-            // Neither default throws. If the storage is at fault, opening it reports that.
+            // The default does not throw. If the storage is at fault, opening it reports that.
             OneLineLog.of(PortCheck.class).debug("{} did not report its owner", storage, e);
         }
+        return List.of();
     }
 
-    /**
-     * Checks the other methods, once the journal is replayed and the transport is started.
-     *
-     * @return a description of each missing method and its consequence
-     */
-    public List<String> finish(DurableStorage storage, Transport transport) {
-        if (storage.space().reason().endsWith("DurableStorage.space")) {
-            gaps.add("the storage lacks DurableStorage.space, so a full disk stops the member without a warning");
-        }
-        if (lacksAsk(transport)) {
-            gaps.add("the transport lacks Transport.ask, so it cannot be used to replace a member or to check whether"
-                    + " a member is safe to stop");
+    /** {@return the other missing methods} The journal must have been replayed. */
+    public static List<String> afterReplay(DurableStorage storage, Transport transport) {
+        List<String> gaps = new ArrayList<>();
+        try {
+            if (storage.space().equals(field(DiskSpace.class, "UNKNOWN", null))) {
+                gaps.add("the storage lacks DurableStorage.space, so a full disk stops the member without a warning");
+            }
+            if (lacksAsk(transport)) {
+                gaps.add("the transport lacks Transport.ask, so it cannot be used to replace a member or to check"
+                        + " whether a member is safe to stop");
+            }
+        } catch (ReflectiveOperationException | LinkageError e) {
+            // A method of the transport may name a class that is not on the class path.
+            OneLineLog.of(PortCheck.class).debug("cannot inspect {} or {}", storage, transport, e);
         }
         return gaps;
     }
 
     /** {@return whether the transport inherits the default, also behind wrappers that are known to forward it} */
-    private static boolean lacksAsk(Transport transport) {
-        try {
-            Class<?> owner = transport
-                    .getClass()
-                    .getMethod("ask", String.class, Bytes.class, Bytes.class, Transport.Answer.class)
-                    .getDeclaringClass();
-            if (owner != ForwardingTransport.class && owner != LoopbackSpellings.class) {
-                return owner == Transport.class;
-            }
-            Field delegate = ForwardingTransport.class.getDeclaredField("delegate");
-            delegate.setAccessible(true); // An accessor would be a public name.
-            return lacksAsk((Transport) delegate.get(transport));
-        } catch (ReflectiveOperationException | LinkageError e) {
-            // A method of the transport may name a class that is not on the class path.
-            OneLineLog.of(PortCheck.class).debug("cannot inspect {}", transport, e);
-            return false;
-        }
+    private static boolean lacksAsk(Transport transport) throws ReflectiveOperationException {
+        Class<?> owner = transport
+                .getClass()
+                .getMethod("ask", String.class, Bytes.class, Bytes.class, Transport.Answer.class)
+                .getDeclaringClass();
+        return owner == ForwardingTransport.class || owner == LoopbackSpellings.class
+                ? lacksAsk((Transport) field(ForwardingTransport.class, "delegate", transport))
+                : owner == Transport.class;
     }
 
-    /** {@return whether a request has failed because the transport does not override {@link Transport#ask}} */
-    public static boolean isAskMissing(String failure) {
-        return failure.endsWith("it must override Transport.ask");
+    private static Object field(Class<?> type, String name, @Nullable Object of) throws ReflectiveOperationException {
+        Field field = type.getDeclaredField(name);
+        field.setAccessible(true); // An accessor would be a public name.
+        return field.get(of);
+    }
+
+    /** {@return whether the default of {@link Transport#ask} has called the current {@code Answer.failed}} */
+    public static boolean isInDefaultAsk() {
+        return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
+                .walk(frames -> frames.anyMatch(frame -> frame.getDeclaringClass() == Transport.class));
+    }
+
+    /** {@return the error for an operation that needs optional methods of a storage} */
+    public static IOException lacks(DurableStorage storage, String methods, String operation) {
+        return new IOException(storage + " cannot be used for " + operation + ": it must override DurableStorage."
+                + methods);
     }
 }
