@@ -75,4 +75,12 @@ public interface GroupHandle<C, R extends @Nullable Object> {
     default ChangeFeed<C> changeFeed() {
         throw new UnsupportedOperationException(getClass().getName() + " has no change feed");
     }
+
+    /**
+     * {@return the carrier of the library's own requests, such as those of locks} Only the library calls this method.
+     * The default is the carrier of the change feed, so a wrapper that replaces the feed should forward this method.
+     */
+    default ChangeFeed.Carrier carrier() {
+        return changeFeed().carrier();
+    }
 }

@@ -59,13 +59,15 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R extends @Nullab
 
     @Override
     public ChangeFeed<C> changeFeed() {
-        return ChangeFeed.by(
-                new ScopedCarrier(
-                        (request, deadline) ->
-                                call(deadline, (open, left) -> open.node().feed(request, left)),
-                        () -> new HostedScope<>(host, type, name)),
-                type.commands(),
-                callDeadline);
+        return ChangeFeed.by(carrier(), type.commands(), callDeadline);
+    }
+
+    @Override
+    public ChangeFeed.Carrier carrier() {
+        return new ScopedCarrier(
+                (request, deadline) ->
+                        call(deadline, (open, left) -> open.node().feed(request, left)),
+                () -> new HostedScope<>(host, type, name));
     }
 
     @Override

@@ -224,13 +224,15 @@ public final class PaxosNode<C, R extends @Nullable Object> implements LocalGrou
 
     @Override
     public ChangeFeed<C> changeFeed() {
-        return ChangeFeed.by(
-                new ScopedCarrier(
-                        (request, deadline) -> runtime.call(
-                                deadline, (node, left) -> node.group().feed(request, left)),
-                        () -> new NodeScope<>(runtime)),
-                commandCodec,
-                callDeadline);
+        return ChangeFeed.by(carrier(), commandCodec, callDeadline);
+    }
+
+    @Override
+    public ChangeFeed.Carrier carrier() {
+        return new ScopedCarrier(
+                (request, deadline) ->
+                        runtime.call(deadline, (node, left) -> node.group().feed(request, left)),
+                () -> new NodeScope<>(runtime));
     }
 
     @Override

@@ -19,17 +19,12 @@ public record CallOptions(boolean isPriority, @Nullable ConnectionPin pin) {
     public static final CallOptions NONE = new CallOptions(false, null);
     public static final CallOptions PRIORITY = new CallOptions(true, null);
 
-    /**
-     * Makes calls with options. A remote client's handle has this as the carrier of its change feed, so the public
-     * interfaces need no method for it.
-     */
+    /** Makes calls with options. A remote client has this as its {@link GroupHandle#carrier}. */
     public interface Client<C, R extends @Nullable Object> extends ChangeFeed.Carrier {
         /** {@return the client of a handle; null if the handle is not that of a remote client} */
         @SuppressWarnings("unchecked") // The carrier has the codecs of its handle.
         static <C, R extends @Nullable Object> @Nullable Client<C, R> of(GroupHandle<C, R> handle) {
-            return ScopedCarrier.of(handle.changeFeed().carrier()).calls() instanceof Client<?, ?> client
-                    ? (Client<C, R>) client
-                    : null;
+            return ScopedCarrier.of(handle.carrier()).calls() instanceof Client<?, ?> own ? (Client<C, R>) own : null;
         }
 
         CompletableFuture<Bytes> send(Bytes request, Duration deadline, CallOptions options);

@@ -8,8 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * The carrier of a handle's change feed, which also knows the scope of the work that runs on that handle. Subscriptions
- * and elections find their scope through it, so the public interfaces need no method for that.
+ * The {@link GroupHandle#carrier} of a handle, which also knows the scope of its subscriptions and elections.
  *
  * @param calls sends the application's requests
  * @param unbound sends requests even after the handle's term has ended, so that work can clean up
@@ -33,7 +32,7 @@ public record ScopedCarrier(ChangeFeed.Carrier calls, ChangeFeed.Carrier unbound
     /** {@return a new scope for work that runs on a handle} */
     public static WorkScope scopeOf(GroupHandle<?, ?> handle) {
         try {
-            return of(handle.changeFeed().carrier()).scopes().get();
+            return of(handle.carrier()).scopes().get();
         } catch (UnsupportedOperationException e) { // The handle is the application's own, and has no feed.
             return WorkScope.remote(() -> {});
         }

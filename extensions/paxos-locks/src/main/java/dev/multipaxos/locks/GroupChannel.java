@@ -81,7 +81,7 @@ final class GroupChannel extends LockChannel {
         Duration deadline = group.defaultDeadline().plusMillis(call.waitMillis());
         CallOptions.Client<?, ?> client = call.isCommand() ? CallOptions.Client.of(group) : null;
         return client == null
-                ? group.changeFeed().carrier().send(call.encode(), deadline)
+                ? group.carrier().send(call.encode(), deadline)
                 : client.send(call.encode(), deadline, CallOptions.PRIORITY);
     }
 }

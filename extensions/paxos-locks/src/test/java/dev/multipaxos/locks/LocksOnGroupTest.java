@@ -34,6 +34,7 @@ import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
 import dev.multipaxos.wire.locks.LockRequest;
 import dev.multipaxos.wire.locks.LockRequest.Kind;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -199,6 +200,17 @@ class LocksOnGroupTest {
                 .isInstanceOf(PaxosException.Unavailable.class)
                 .hasMessageContaining("may be free");
         assertThat(new GroupChannel(group).ageNanos(Long.MAX_VALUE).join()).isLessThan(LockRules.TIMEOUT_MAX.toNanos());
+    }
+
+    @Test
+    void locks_do_not_use_the_change_feed_of_a_wrapper() throws Exception {
+        var node = node(new Counter(), CODEC, "data");
+        Object wrapper = Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {GroupHandle.class},
+                (self, method, given) -> method.getName().equals("changeFeed") ? null : method.invoke(node, given));
+
+        assertThat(locks((GroupHandle<?, ?>) wrapper).tryAcquire("a")).isPresent();
     }
 
     @Test

@@ -89,8 +89,12 @@ final class Term<C, R> implements LeaderTerm<C, R> {
 
     @Override
     public ChangeFeed<C> changeFeed() {
-        return ChangeFeed.by(
-                new ScopedCarrier(this::feed, replica::feed, ChildScope::new), replica.commands(), callDeadline);
+        return ChangeFeed.by(carrier(), replica.commands(), callDeadline);
+    }
+
+    @Override
+    public ChangeFeed.Carrier carrier() {
+        return new ScopedCarrier(this::feed, replica::feed, ChildScope::new);
     }
 
     private CompletableFuture<Bytes> feed(Bytes request, Duration deadline) {
