@@ -263,9 +263,7 @@ public final class PaxosHost implements AutoCloseable {
      *
      * @param deadline the timeout, which is capped at one day
      * @return a future that completes with the encryption status once all these files have been rewritten. The future
-     *     fails with {@link PaxosException.Unavailable} if the key for new files is missing, if the disk is full, or if
-     *     some files have not been rewritten by the deadline. It can also fail with
-     *     {@link PaxosException.SnapshotFailed} or {@link PaxosException.NodeStopped}. The call is safe to retry
+     *     can fail like that of {@link PaxosNode#finishKeyRotation}. The call is safe to retry
      * @throws IllegalArgumentException if the deadline is not positive
      */
     public CompletableFuture<EncryptionStatus> finishKeyRotation(Duration deadline) {

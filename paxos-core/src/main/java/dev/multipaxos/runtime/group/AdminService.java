@@ -24,7 +24,6 @@ import dev.multipaxos.runtime.snapshot.TransferJob;
 import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
 import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Status;
-import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
 import dev.multipaxos.wire.stored.LogPart;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -82,7 +81,7 @@ public final class AdminService implements AdminHandler {
     private @Nullable CompletableFuture<Long> snapshot; // the last snapshot that an operator requested
     private long snapshotReaches;
     private Executor beforeStatus = Runnable::run;
-    private @Nullable AdminHandler keyRotation;
+    private AdminHandler keyRotation = AdminService::refuse;
 
     AdminService(
             GroupConfig<?, ?> settings,
@@ -116,15 +115,14 @@ public final class AdminService implements AdminHandler {
             case SNAPSHOT -> ensureSnapshot(request, reply);
             case SNAPSHOT_PART -> copySnapshot(request, reply);
             case LOG -> copyLog(request, reply);
-            default -> {
-                if (request.task() == Task.ROTATE_KEYS && keyRotation != null) {
-                    keyRotation.handle(request, reply);
-                } else {
-                    reply.accept(AdminResponse.unsupported(
-                            request.id(), "task " + request.fields().getTaskValue()));
-                }
-            }
+            case ROTATE_KEYS -> keyRotation.handle(request, reply);
+            default -> refuse(request, reply);
         }
+    }
+
+    private static void refuse(AdminRequest request, Consumer<AdminResponse> reply) {
+        reply.accept(AdminResponse.unsupported(
+                request.id(), "task " + request.fields().getTaskValue()));
     }
 
     private static AdminResponse done(AdminRequest request, long slot, Bytes body) {

@@ -210,13 +210,9 @@ public final class LeadershipTransfers implements Deadlines.Task {
 
     /** {@return the other members that can take over} */
     List<Integer> eligible() {
-        List<Integer> eligible = new ArrayList<>();
-        for (int node : replica.register().members().nodes()) {
-            if (node != self && canTakeOver(node)) {
-                eligible.add(node);
-            }
-        }
-        return eligible;
+        return replica.register().members().nodes().stream()
+                .filter(node -> node != self && canTakeOver(node))
+                .toList();
     }
 
     /** {@return the other members that cannot take over} */
