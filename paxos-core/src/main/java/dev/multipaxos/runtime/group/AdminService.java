@@ -224,7 +224,7 @@ public final class AdminService implements AdminHandler {
         SnapshotCall call = new SnapshotCall(node, one);
         snapshot = call.future();
         snapshotReaches = parts.apply().shownUpTo();
-        parts.snapshots().requestSnapshot(call);
+        parts.snapshots().requests().add(call);
     }
 
     private void copySnapshot(AdminRequest request, Consumer<AdminResponse> reply) {

@@ -89,7 +89,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
 
     @Override
     public void onSnapshotWanted(SnapshotCall call) {
-        parts.snapshots().requestSnapshot(call);
+        parts.snapshots().requests().add(call);
     }
 
     @Override
@@ -255,7 +255,7 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
     @Override
     public void onJournalDamaged(long upTo) {
         parts.snapshots().onJournalDamaged(upTo);
-        parts.snapshots().onVotesLost(parts.driver().replica().top());
+        parts.snapshots().repair().onVotesLost(parts.driver().replica().top());
         parts.services().forEach(GroupService::onJournalDamaged);
     }
 

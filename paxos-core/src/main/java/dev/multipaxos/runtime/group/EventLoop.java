@@ -337,7 +337,7 @@ public final class EventLoop {
         parts.leaderCalls().failAll(stopReason);
         parts.services().forEach(service -> service.stop(stopReason));
         leadership.leadershipTransfers().failAll(stopReason);
-        parts.snapshots().failAll(stopReason);
+        parts.snapshots().requests().failAll(stopReason);
         parts.changes().failAll(stopReason);
         for (LoopEvent<? super EventDispatcher> loopEvent :
                 mailbox.close()) { // calls that were already delivered have been failed above

@@ -84,7 +84,7 @@ record GroupContext(
      * limit in the log before it proposes a command.
      */
     int valueBytesMax(Snapshots snapshots) {
-        return execution.members().now().isOnly(node()) && !snapshots.isRebuilding()
+        return execution.members().now().isOnly(node()) && !snapshots.repair().isRebuilding()
                 ? settings.limits().valueBytes()
                 : identity.valueBytes(levels());
     }

@@ -517,8 +517,8 @@ public final class GroupRuntime<C, R> {
      */
     public boolean lacksData() {
         long executed = assembly.apply().executedUpTo();
-        return assembly.snapshots().isRebuilding()
-                || (executed < assembly.snapshots().damagedSlot()
+        return assembly.snapshots().repair().isRebuilding()
+                || (executed < assembly.snapshots().repair().damagedSlot()
                         && executed <= assembly.leadership().chosenAtElection());
     }
 

@@ -53,6 +53,6 @@ final class SnapshotAssembly {
                 trim,
                 event -> event.accept(environment.listener()),
                 context.deadlines());
-        snapshots.watchKeys(settings.storage()::encryption);
+        snapshots.requests().watchKeys(settings.storage()::encryption);
     }
 }

@@ -42,7 +42,6 @@ import dev.multipaxos.runtime.node.NodeStart;
 import dev.multipaxos.runtime.node.NodeThreads;
 import dev.multipaxos.runtime.node.RepairBeforeClose;
 import dev.multipaxos.runtime.node.TransportThreadLoop;
-import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.runtime.snapshot.Throttle;
 import dev.multipaxos.runtime.startup.ClusterDiscovery;
 import dev.multipaxos.runtime.startup.Launcher;
@@ -336,8 +335,8 @@ public final class HostRuntime {
                         .checkThen(() -> 0, () -> parts.mailbox().add(next -> then.run())),
                 () -> loop.stopReason() == null,
                 () -> parts.journal().isDamaged()
-                        || parts.catalogNode().assembly().snapshots().isRepairing()
-                        || groups().stream().anyMatch(group -> group.hasSnapshots(Snapshots::isRepairing)));
+                        || parts.catalogNode().assembly().snapshots().repair().isRepairing()
+                        || groups().stream().anyMatch(group -> group.hasSnapshots(own -> own.repair().isRepairing())));
     }
 
     private synchronized void release() {

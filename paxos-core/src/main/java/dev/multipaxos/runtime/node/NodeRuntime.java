@@ -329,7 +329,7 @@ public final class NodeRuntime<C, R> {
             RepairBeforeClose.await(
                     then -> fileChecks.checkThen(() -> 0, then),
                     () -> group.stopReason() == null,
-                    assembly.snapshots()::isRepairing);
+                    assembly.snapshots().repair()::isRepairing);
         }
     }
 

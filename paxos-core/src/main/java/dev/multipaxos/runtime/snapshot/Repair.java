@@ -9,7 +9,7 @@ import dev.multipaxos.util.Backoff;
  * of the journal, once that part is obsolete and no longer lies in the segment that is being written. Other failed
  * snapshots are retried with the same backoff. Owned by the event loop.
  */
-final class Repair {
+public final class Repair {
 
     /** The delay before a failed snapshot is retried. It doubles with each failure. */
     private static final long PAUSE_NANOS = 1_000_000_000L;
@@ -31,13 +31,6 @@ final class Repair {
     private long retryNanos; // After a failure, the time of the next attempt.
     private int failures; // The number of consecutive failed attempts.
 
-    /**
-     * Creates an instance.
-     *
-     * @param initialSnapshotState the losses found at startup
-     * @param apply provides the state machine's progress
-     * @param trim deletes the corrupt part of the journal
-     */
     Repair(InitialSnapshotState initialSnapshotState, Applier apply, JournalTrim trim) {
         this.apply = apply;
         this.trim = trim;
@@ -69,12 +62,12 @@ final class Repair {
     }
 
     /** {@return whether {@link #isDamaged} holds, and the state for the repair is in memory} Any thread. */
-    boolean isRepairing() {
+    public boolean isRepairing() {
         return isDamaged && apply.executedUpTo() >= Math.max(chosenUpTo, damagedSlot);
     }
 
-    /** {@return the last slot whose records were found lost at startup} */
-    long damagedSlot() {
+    /** {@return the last slot whose records were found lost at startup} Any thread may call this. */
+    public long damagedSlot() {
         return damagedSlot;
     }
 
@@ -94,15 +87,14 @@ final class Repair {
     }
 
     /** {@return whether the state machine has yet to execute slots that the disk has lost} Any thread may call this. */
-    boolean isRebuilding() {
+    public boolean isRebuilding() {
         return apply.executedUpTo() < chosenUpTo;
     }
 
-    /** {@return the exception for a caller that requests a snapshot while the node is rebuilding} */
-    IllegalStateException refusal() {
-        return new IllegalStateException(
-                "the node has lost a part of its log or its snapshot, and is fetching it from the other"
-                        + " members. It can take a snapshot again when it has executed slot " + chosenUpTo);
+    /** {@return why a caller gets no snapshot while the node is rebuilding} */
+    String refusal() {
+        return "the node has lost a part of its log or its snapshot, and is fetching it from the other members. It can"
+                + " take a snapshot again when it has executed slot " + chosenUpTo;
     }
 
     /**
@@ -192,7 +184,7 @@ final class Repair {
     }
 
     /** Makes the repair last until a snapshot covers this slot, in which the journal may have lost a vote. */
-    void onVotesLost(long upTo) {
+    public void onVotesLost(long upTo) {
         if (upTo > Math.max(0, repairedSlot)) {
             lostVotesUpTo = upTo;
             isDamaged = true;

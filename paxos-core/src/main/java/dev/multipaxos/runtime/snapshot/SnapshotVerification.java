@@ -104,27 +104,9 @@ final class SnapshotVerification {
         isOn = false;
     }
 
-    /** Ends the verification period because a witness needs a snapshot, which the period would prevent. */
-    void endForWitness() {
-        end("a witness needs a snapshot");
-    }
-
-    /** Ends the verification period because disk space is low. */
-    void endForLowSpace() {
-        end("disk space is low");
-    }
-
     /** {@return whether {@code restore} has read a complete snapshot since this node started} */
     boolean isVerified() {
         return verified;
-    }
-
-    /**
-     * Ends the verification period so that the node can delete the part of the log that uses old encryption keys. If
-     * {@code restore} is known to fail, the period continues.
-     */
-    void endForKeyRotation() {
-        end("a key rotation is being finished");
     }
 
     /** Ends the verification period if the journal has grown too much since the latest verified snapshot. */
@@ -141,7 +123,7 @@ final class SnapshotVerification {
      * Ends the verification period, unless {@code restore} is known to fail. In that case the period continues until a
      * restore succeeds. Meanwhile the disk may fill up. The node then rejects new commands, but no commands are lost.
      */
-    private void end(String why) {
+    void end(String why) {
         if (keepsWholeLog()) {
             if (!warned) {
                 warned = true;

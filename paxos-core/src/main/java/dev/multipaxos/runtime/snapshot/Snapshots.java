@@ -3,22 +3,17 @@ package dev.multipaxos.runtime.snapshot;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.Retention;
 import dev.multipaxos.StoreFailedException;
-import dev.multipaxos.runtime.calls.SnapshotCall;
 import dev.multipaxos.runtime.execution.Applier;
 import dev.multipaxos.runtime.execution.SnapshotRestorer;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.loop.Deadlines;
-import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.metadata.CursorLag;
 import dev.multipaxos.runtime.snapshot.OverdueTrim.Cause;
 import dev.multipaxos.spi.DiskSpace;
-import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.stored.SnapshotPart;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,13 +22,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The apply thread captures the state, and {@link SnapshotJob} writes it. Once the snapshot is durable, the part of
  * the journal that the snapshot covers is truncated ({@link JournalTrim}). Every member takes its own snapshots,
  * regardless of which member leads or is offline. A snapshot is due when the journal has grown by a certain size, when
- * a restart would replay for too long, and when the disk has lost data ({@link Repair}).
- *
- * <p>Only an actual restore shows whether the application's {@code restore} can read the output of its {@code writeTo}.
- * A new snapshot is therefore unverified at first. The previous snapshot and the log after it are kept as a fallback.
- * The new snapshot stays unverified until a restart has restored it, or until the fallback takes too much disk space
- * ({@link SnapshotVerification}). The new snapshot is then promoted, which means that it replaces the previous snapshot
- * and that part of the log.
+ * a restart would replay for too long, when the disk has lost data ({@link Repair}), and when a caller asks for one
+ * ({@link SnapshotRequests}). A new snapshot replaces the log only after its {@link SnapshotVerification}.
  */
 public final class Snapshots implements Deadlines.Task {
 
@@ -78,20 +68,16 @@ public final class Snapshots implements Deadlines.Task {
     private final JournalWriter journal;
     private final JournalTrim trim;
     private final Repair repair;
+    private final SnapshotRequests requests;
     private final SnapshotVerification snapshotVerification;
     private final Consumer<Consumer<NodeListener>> notifier;
     private final StorePoller storePoller = new StorePoller();
 
-    private final List<SnapshotCall> waitingCalls =
-            new ArrayList<>(); // Calls that wait for the next snapshot to begin.
-    private final List<SnapshotCall> served = new ArrayList<>(); // Calls that wait for the snapshot in progress.
     private boolean taking; // Whether a snapshot is being taken or promoted.
     private boolean isPartial; // Whether the state machine left a part of its snapshot unread, and may lack state.
     private boolean wanted; // Whether a member needs the snapshot in progress.
     private boolean isDueForSpace; // Whether low disk space calls for a snapshot.
-    private boolean
-            // Whether this node is a witness and awaits a member's snapshot that covers this node's log.
-            awaitsMemberSnapshot;
+    private boolean awaitsMemberSnapshot; // Whether this witness awaits a member's snapshot that covers its log.
     private long awaitedSlot; // The slot that this witness needs for a repair, or for the compaction of a host.
     private long startPosition; // The journal position when the last attempt began.
     private long startApplyNanos; // The total apply time when the last attempt began.
@@ -101,20 +87,7 @@ public final class Snapshots implements Deadlines.Task {
     private TransferJob.@Nullable Copied copied; // A snapshot to delete once the store has made its slot durable.
     private volatile boolean isStoreCorrupt; // Whether the store has failed while its last snapshot was written.
     private volatile View view;
-    private Supplier<EncryptionStatus> encryption = () -> EncryptionStatus.NONE;
 
-    /**
-     * Creates the scheduler.
-     *
-     * @param self this node's id
-     * @param retention determines when snapshots are taken
-     * @param initialSnapshotState the state found at startup
-     * @param apply captures the state
-     * @param job writes the snapshots
-     * @param journal provides the journal position
-     * @param trim truncates the journal that a snapshot covers
-     * @param notifier notifies the listener
-     */
     public Snapshots(
             int self,
             Retention retention,
@@ -149,14 +122,15 @@ public final class Snapshots implements Deadlines.Task {
         job.follow(journal::durablyChosenUpTo);
         this.snapshotVerification =
                 new SnapshotVerification(self, retention, mayFallBack, verified, job.hasFailed(), startPosition);
+        this.requests = new SnapshotRequests(this, apply, trim, snapshotVerification);
     }
 
-    /**
-     * Sets the source that reports whether any files still use old encryption keys. This method is called before the
-     * event loop starts.
-     */
-    public void watchKeys(Supplier<EncryptionStatus> status) {
-        encryption = status;
+    public SnapshotRequests requests() {
+        return requests;
+    }
+
+    public Repair repair() {
+        return repair;
     }
 
     @Override
@@ -258,7 +232,7 @@ public final class Snapshots implements Deadlines.Task {
     }
 
     private boolean asksOnlyStore() {
-        return served.isEmpty() && !wanted && apply.isDurable();
+        return !requests.isServing() && !wanted && apply.isDurable();
     }
 
     /**
@@ -299,73 +273,20 @@ public final class Snapshots implements Deadlines.Task {
         succeeded();
     }
 
-    /**
-     * Handles the application's request for a snapshot. The requested snapshot must cover all commands executed so far,
-     * so a snapshot that is already in progress does not satisfy the request.
-     */
-    public void requestSnapshot(SnapshotCall call) {
-        if (apply.isWitness() && call.finishesKeyRotation()) {
-            retireOldKeysAsWitness(call);
-            return;
-        }
-        if (apply.isWitness()) {
-            call.fail(
-                    apply.executedUpTo(),
-                    new IllegalStateException(
-                            "this node is a witness, which only keeps the snapshots of other members: take"
-                                    + " the snapshot on one of them"));
-            return;
-        }
-        if (repair.isRebuilding()) {
-            call.fail(apply.executedUpTo(), repair.refusal());
-            return;
-        }
-        if (!retireOldKeys(call.finishesKeyRotation()) && call.finishesKeyRotation()) {
-            call.fail(
-                    apply.executedUpTo(),
-                    new IllegalStateException(
-                            "the part of the log that is encrypted with the old keys cannot be deleted,"
-                                    + " because `restore` has failed or has not read all of a snapshot. Correct"
-                                    + " `writeTo` or `restore`, and restart the node"));
-            return;
-        }
-        waitingCalls.add(call);
+    /** Starts a snapshot for a waiting call, unless one is in progress. */
+    void onRequested() {
         if (!taking) {
             begin();
         }
     }
 
-    /**
-     * Lets the next snapshot replace every part of the journal that is unencrypted or uses an old key. After that
-     * replacement, the node cannot fall back on the log if {@code restore} fails. By default, these parts are therefore
-     * replaced only after {@code restore} has worked once.
-     *
-     * @param evenIfUnverified whether to replace these parts even if no snapshot has been restored yet
-     * @return false if such a part of the journal has to stay
-     */
-    private boolean retireOldKeys(boolean evenIfUnverified) {
-        EncryptionStatus status = encryption.get();
-        if (status.unencryptedFiles() <= 0 && status.oldKeyFiles() <= 0) { // The numbers are negative if unknown.
-            return true;
-        }
-        if (!isPartial && (evenIfUnverified || snapshotVerification.isVerified())) {
-            snapshotVerification.endForKeyRotation();
-        }
-        if (!snapshotVerification.isOn()) {
-            trim.roll();
-        }
-        return !snapshotVerification.isOn();
+    /** Makes this witness ask the leader for a newer snapshot, if there can be one. */
+    void awaitNewer() {
+        awaitsMemberSnapshot |= apply.executedUpTo() > view.slot();
     }
 
-    /**
-     * A witness takes no snapshots. Instead, it trims its journal up to the snapshot that it has received from another
-     * member, and asks the leader for a newer snapshot.
-     */
-    private void retireOldKeysAsWitness(SnapshotCall call) {
-        trim.roll();
-        trim.trim();
-        awaitsMemberSnapshot |= apply.executedUpTo() > view.slot();
-        call.succeed(view.slot());
+    boolean isPartial() {
+        return isPartial;
     }
 
     /** {@return a counter that grows while a snapshot is being written} Any thread may call this. */
@@ -373,24 +294,9 @@ public final class Snapshots implements Deadlines.Task {
         return job.writes();
     }
 
-    /** {@return whether the state machine has yet to execute slots that the disk has lost} Any thread may call this. */
-    public boolean isRebuilding() {
-        return repair.isRebuilding();
-    }
-
-    /** {@return the last slot whose records were found lost at startup} Any thread may call this. */
-    public long damagedSlot() {
-        return repair.damagedSlot();
-    }
-
     /** {@return the value of {@link dev.multipaxos.NodeStatus.Storage#damaged}} Any thread may call this. */
     public boolean isDamaged() {
         return repair.isDamaged() || isStoreCorrupt;
-    }
-
-    /** {@return whether the member has lost data that it can still write from memory} Any thread may call this. */
-    public boolean isRepairing() {
-        return repair.isRepairing();
     }
 
     /** {@return whether a captured state waits for a thread that writes it} Any thread may call this. */
@@ -418,7 +324,7 @@ public final class Snapshots implements Deadlines.Task {
     void wantUnverified() {
         if (!taking && !repair.isRebuilding() && !repair.isPaused(deadlines.nowNanos())) {
             if (isPartial) {
-                snapshotVerification.endForWitness();
+                snapshotVerification.end("a witness needs a snapshot");
             }
             wanted = true;
             begin();
@@ -430,11 +336,6 @@ public final class Snapshots implements Deadlines.Task {
         if (repair.onJournalDamaged(upTo)) {
             snapshotVerification.end();
         }
-    }
-
-    /** Handles the loss of votes up to a slot. The first repair does not cover the slots that are not yet executed. */
-    public void onVotesLost(long upTo) {
-        repair.onVotesLost(upTo);
     }
 
     /** Handles the loss of the snapshot of this slot. An unverified snapshot is replaced, and its fallback is kept. */
@@ -463,7 +364,7 @@ public final class Snapshots implements Deadlines.Task {
         timer.poll();
         isDueForSpace = tight && retention.snapshotEveryBytes() > 0 && !taking;
         if (tight) {
-            snapshotVerification.endForLowSpace();
+            snapshotVerification.end("disk space is low");
             overdue.expect(isAutomatic ? 0 : apply.executedUpTo(), journal.position());
         }
     }
@@ -493,12 +394,11 @@ public final class Snapshots implements Deadlines.Task {
         taking = true;
         startPosition = journal.position();
         startApplyNanos = apply.applyNanos();
-        served.addAll(waitingCalls);
-        waitingCalls.clear();
+        requests.onBegin();
         checkTrim();
         // Write no snapshot after a partial restore: the state may be incomplete, and the log still has all data.
         if (isPartial && snapshotVerification.isOn()) {
-            served.forEach(call -> call.succeed(apply.shownUpTo()));
+            requests.end(call -> call.succeed(apply.shownUpTo()));
             succeeded();
             return;
         }
@@ -519,9 +419,8 @@ public final class Snapshots implements Deadlines.Task {
     private void end() {
         taking = false;
         wanted = false;
-        served.clear();
         checkTrim();
-        if (!waitingCalls.isEmpty()) {
+        if (requests.hasWaiting()) {
             begin();
         }
     }
@@ -542,7 +441,7 @@ public final class Snapshots implements Deadlines.Task {
             trim.coveredBySnapshot(id.slot(), startPosition);
         }
         notifier.accept(listener -> listener.snapshotTaken(id.slot(), id.bytes()));
-        served.forEach(call -> call.succeed(id.slot()));
+        requests.end(call -> call.succeed(id.slot()));
         succeeded();
     }
 
@@ -550,7 +449,7 @@ public final class Snapshots implements Deadlines.Task {
     public void onUnchanged(long slot) {
         // Trim anyway, because promises and ChosenUpTo records may have filled the journal.
         trim.trim();
-        served.forEach(call -> call.succeed(slot));
+        requests.end(call -> call.succeed(slot));
         succeeded();
     }
 
@@ -599,7 +498,7 @@ public final class Snapshots implements Deadlines.Task {
         if (repair.isRetryDue()) {
             overdue.failed(why);
         }
-        served.forEach(call -> call.fail(slot, why));
+        requests.end(call -> call.fail(slot, why));
         end();
     }
 
@@ -674,14 +573,6 @@ public final class Snapshots implements Deadlines.Task {
     /** {@return whether a snapshot is in progress, or this witness is waiting for the snapshot of a member} */
     public boolean isTaking() {
         return taking || awaitsMemberSnapshot;
-    }
-
-    /** Fails all waiting calls because the node is stopping. */
-    public void failAll(StopReason stopReason) {
-        served.forEach(call -> call.fail(stopReason.exception(false)));
-        waitingCalls.forEach(call -> call.fail(stopReason.exception(false)));
-        served.clear();
-        waitingCalls.clear();
     }
 
     /** {@return the slot of the newest snapshot, or 0 if that snapshot has been deleted} */

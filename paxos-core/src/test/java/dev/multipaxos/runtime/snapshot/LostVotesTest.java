@@ -14,7 +14,7 @@ class LostVotesTest {
         SnapshottingNode node = new SnapshottingNode(new SnapshotsInMemory(), RETENTION, NEW);
         node.executeUpTo(3);
         node.snapshots().onJournalDamaged(node.position());
-        node.snapshots().onVotesLost(5);
+        node.snapshots().repair().onVotesLost(5);
         for (long slot = 3; slot <= 7; slot++) {
             node.executeUpTo(slot);
             node.sweep();

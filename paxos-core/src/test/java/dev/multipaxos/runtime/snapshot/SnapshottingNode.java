@@ -247,7 +247,7 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
         RequestBudget requestBudget = new RequestBudget(10, 1_000);
         assertThat(requestBudget.enter(1, 0)).isTrue();
         SnapshotCall call = new SnapshotCall(1, requestBudget);
-        snapshots.requestSnapshot(call);
+        snapshots.requests().add(call);
         return call.future();
     }
 
