@@ -134,6 +134,14 @@ final class CatalogDriver implements PooledGroup {
         }
     }
 
+    /** Marks the executed slots as chosen in the journal, before any record that a group queues from now on. */
+    void markChosen() {
+        if (!node.replica().isRebuilding()) {
+            journal.markChosen(node.replica().chosenUpTo());
+            host.writes().add(journal);
+        }
+    }
+
     /** Submits a command to the catalog, and retries until it is executed. */
     void report(CatalogCommand command) {
         reports.add(command);

@@ -165,6 +165,9 @@ final class GroupReconciler {
         if (host.journal().has(own.number()) && host.catalog().host(host.self()) != null && !group.awaitsData()) {
             group.open();
         } else {
+            if (type.type().isStored()) {
+                loop.catalog().markChosen(); // HostStoreCheck must find this group in the catalog at the next start.
+            }
             (own.moves() == 0 ? unfounded : awaited).add(group);
         }
     }

@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit;
 
+import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,7 +12,9 @@ import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.PaxosNode;
+import dev.multipaxos.Timing;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.IOException;
@@ -226,10 +229,23 @@ class StoreBindingTest {
         }
     }
 
-    private PaxosHost startHost(GroupType<StoredSum, Long, Long> type) {
+    @Test
+    void a_host_that_closes_right_after_creating_a_stored_group_does_not_start_without_the_store() {
+        var stored = GroupType.stored("sum", (group, number) -> new StoredSum(), Codec.int64(), Codec.int64());
+        try (PaxosHost host = startHost(stored)) {
+            host.create(stored, "a").join().propose(5L).join();
+        }
+
+        var inHeap = GroupType.of("sum", name -> new Counter(), Codec.int64(), Codec.int64());
+        assertThatThrownBy(() -> startHost(inHeap).close()).hasMessageContaining("no store is configured");
+    }
+
+    private PaxosHost startHost(GroupType<?, Long, Long> type) {
         return PaxosHost.builder()
                 .member(1, Membership.of("1=" + nodes.address(1)))
                 .types(type)
+                // The next heartbeat would record in the journal that the creation of a group is chosen.
+                .timing(Timing.defaults().withHeartbeat(ofSeconds(10)).withElectionTimeout(ofSeconds(40)))
                 .storage(FileStorage.at(nodes.directory("host")).withSegmentBytes(1 << 20))
                 .transport(NettyTransport.tcp())
                 .start();
