@@ -10,6 +10,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.GroupHandle;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.Limits;
+import dev.multipaxos.LocalGroup;
 import dev.multipaxos.Membership;
 import dev.multipaxos.OrderedStateMachine;
 import dev.multipaxos.PaxosException;
@@ -207,7 +208,7 @@ class LocksOnGroupTest {
         var node = node(new Counter(), CODEC, "data");
         Object wrapper = Proxy.newProxyInstance(
                 getClass().getClassLoader(),
-                new Class<?>[] {GroupHandle.class},
+                new Class<?>[] {LocalGroup.class},
                 (self, method, given) -> method.getName().equals("changeFeed") ? null : method.invoke(node, given));
 
         assertThat(locks((GroupHandle<?, ?>) wrapper).tryAcquire("a")).isPresent();
