@@ -26,11 +26,10 @@ import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.memory.OutOfMemoryGuard;
 import dev.multipaxos.runtime.monitoring.ListenerDispatcher;
-import dev.multipaxos.runtime.monitoring.PortGaps;
+import dev.multipaxos.runtime.startup.PortCheck;
 import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.runtime.startup.ClusterJoin;
 import dev.multipaxos.runtime.startup.MemberStart;
-import dev.multipaxos.runtime.startup.PortCheck;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.Transport;
@@ -174,7 +173,7 @@ public final class NodeRuntime<C, R> {
         if (!gaps.isEmpty()) {
             group.addPortGaps(gaps);
             String kind = settings.group() == BootstrapConfig.CATALOG ? "host" : "node";
-            LOG.warn("{} {}: {}. {}", kind, settings.node(), String.join("; ", gaps), PortGaps.ADVICE);
+            LOG.warn("{} {}: {}. {}", kind, settings.node(), String.join("; ", gaps), PortCheck.ADVICE);
         }
     }
 

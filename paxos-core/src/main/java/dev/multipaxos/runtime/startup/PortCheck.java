@@ -24,6 +24,10 @@ public final class PortCheck {
     public static final String NO_REQUIRE = "the storage lacks DurableStorage.require or required, so a restart forgets"
             + " if the cluster has refused it as an old or diverged copy";
 
+    /** The advice that follows {@link dev.multipaxos.NodeStatus#portGaps}, in the health and in the log. */
+    public static final String ADVICE = "Implement these methods (docs/guide/contracts.md). A wrapper gets them by"
+            + " extending ForwardingStorage or ForwardingTransport";
+
     private PortCheck() {}
 
     /** {@return the missing methods among those that may be called only before the storage is opened} */
@@ -81,7 +85,7 @@ public final class PortCheck {
     /** {@return whether the default of {@link Transport#ask} has called the current {@code Answer.failed}} */
     public static boolean isInDefaultAsk() {
         return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
-                .walk(frames -> frames.anyMatch(frame -> frame.getDeclaringClass() == Transport.class));
+                .walk(frames -> frames.anyMatch(frame -> frame.getDeclaringClass() == Transport.class && frame.getMethodName().equals("ask")));
     }
 
     /** {@return the error for an operation that needs optional methods of a storage} */

@@ -16,7 +16,7 @@ import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.fixtures.Warnings;
 import dev.multipaxos.operator.Restoration;
-import dev.multipaxos.runtime.monitoring.PortGaps;
+import dev.multipaxos.runtime.startup.PortCheck;
 import dev.multipaxos.runtime.monitoring.StatusText;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.EncryptionStatus;
@@ -229,7 +229,7 @@ class OptionalMethodsTest {
             host.create(Hosts.COUNTER, "a").join().propose(1L).join();
 
             assertThat(warning(host.status().health())).isEmpty();
-            assertThat(warnings.lines()).noneMatch(line -> line.contains(PortGaps.ADVICE));
+            assertThat(warnings.lines()).noneMatch(line -> line.contains(PortCheck.ADVICE));
         }
     }
 
