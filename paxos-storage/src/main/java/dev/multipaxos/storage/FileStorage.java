@@ -80,22 +80,12 @@ public final class FileStorage implements DurableStorage {
 
     private static final Logger LOG = OneLineLog.of(FileStorage.class);
 
-    /** The time between two checks of the directory. */
-    private static final long CHECK_NANOS = 2_000_000_000L;
-
-    /** A periodic check opens at most this many snapshot files, because all writes wait for it. */
-    private static final int SNAPSHOTS_PER_CHECK = 256;
-
-    /** A simulated storage has no clock, so it checks the directory once in this many calls of {@link #idle}. */
-    private static final int IDLE_CALLS_PER_CHECK = 4;
-
     private final Disk disk;
     private final @Nullable Executor background; // Null if the storage starts its own threads.
     private final LongSupplier random;
     private final Options options;
     private final SpaceGauge gauge;
 
-    private SlotIndex index = new SlotIndex();
     // This is volatile because another thread may try to open the storage while it is in use.
     private volatile @Nullable Closeable lock;
     private final List<BackgroundThread> ownThreads = new ArrayList<>();
@@ -103,14 +93,9 @@ public final class FileStorage implements DurableStorage {
     private @Nullable BackgroundDeleter backgroundDeleter;
     private volatile @Nullable FileSnapshots snapshots;
     private volatile Keyring keys = Keyring.NONE;
-    private @Nullable SegmentPreallocator segmentPreallocator;
     private @Nullable JournalReader reader;
-    private @Nullable Journal journal;
-    private @Nullable Trimmer trimmer;
+    private @Nullable JournalUpkeep upkeep;
     private @Nullable Scrubber scrubber;
-    private @Nullable DirectoryCheck directoryCheck;
-    private long checkedNanos; // Owned by the storage thread.
-    private int idleCalls; // Owned by the storage thread.
     private boolean salvages;
     private @Nullable DamageListener listener;
     private @Nullable StorageException failure; // Owned by the storage thread.
@@ -375,6 +360,7 @@ public final class FileStorage implements DurableStorage {
             throw new IllegalStateException(opened == null ? "not opened" : "replayed already");
         }
         try {
+            SlotIndex index = new SlotIndex();
             JournalRecovery recovery = new JournalRecovery(opened, index, visitor);
             Journal.End end = recovery.run();
             if (end == null) {
@@ -396,27 +382,16 @@ public final class FileStorage implements DurableStorage {
                     gauge,
                     opened(backgroundDeleter));
             Journal recovered = new Journal(opened, made, gauge, index, end);
-            segmentPreallocator = made;
-            journal = recovered;
+            Trimmer trimmer = new Trimmer(opened, index, opened(backgroundDeleter), made);
+            DirectoryCheck check = new DirectoryCheck(opened, index, recovered, made, opened(snapshots), listener);
+            upkeep = new JournalUpkeep(recovered, opened, index, gauge, made, trimmer, check, background == null);
             reader = recovery.newReader();
-            trimmer = new Trimmer(opened, index, opened(backgroundDeleter), made);
             if (listener != null) {
                 opened(snapshots).watch(listener::snapshotDamaged);
             }
             scrubber = new Scrubber(disk, index, opened(snapshots), opened.owner(), listener);
             opened(scrubber).start(options.scrubbing(), recovery.skippedSegments());
-            directoryCheck = new DirectoryCheck(opened, index, recovered, made, opened(snapshots), listener);
-            checkedNanos = System.nanoTime();
-            // Mark the replayed records as durable, so that later corruption is not mistaken for a torn write.
-            recovered.begin();
-            if (opened.manifest().durable() < end.mark()) {
-                opened.replaceManifest(opened.manifest().durableTo(end.mark()));
-            } else if (opened.manifest().bounds() == null && opened.manifest().durable() > 0) {
-                opened.replaceManifest(
-                        opened.manifest().durableTo(opened.manifest().durable()));
-            }
-            opened.diskReserve().ensureMinimum();
-            gauge.measure();
+            recovered().begin(end.mark());
         } catch (IOException e) {
             StorageException why = named(e, disk.describe(""));
             // The error FOREIGN (the directory belongs to another node or cluster) is not a permanent failure, so the
@@ -430,26 +405,35 @@ public final class FileStorage implements DurableStorage {
 
     @Override
     public void foundAnew(Bytes bootstrapRecord) throws StorageException {
-        change(opened -> opened.replaceBootstrapConfig(bootstrapRecord));
+        changeIdentity(open -> open.directory().replaceBootstrapConfig(bootstrapRecord));
     }
 
     @Override
     public void require(Bytes few) throws StorageException {
-        change(opened -> opened.require(few));
+        changeIdentity(open -> open.directory().require(few));
     }
 
-    /** An update of the directory's metadata. */
+    /** A write whose failure is permanent. */
     private interface Change {
-        void in(StorageDirectory opened) throws IOException;
+        void in(JournalUpkeep open) throws IOException;
     }
 
-    private void change(Change change) throws StorageException {
-        working();
+    private void changeIdentity(Change change) throws StorageException {
+        JournalUpkeep open = working();
         try {
-            change.in(opened(directory));
+            change.in(open);
         } catch (IOException e) {
             failure = named(e, disk.describe(""));
             throw failure;
+        }
+    }
+
+    private void changeJournal(Change change) throws StorageException {
+        JournalUpkeep open = working();
+        try {
+            change.in(open);
+        } catch (IOException | RuntimeException | Error e) {
+            throw failed(e, open.journal());
         }
     }
 
@@ -507,7 +491,7 @@ public final class FileStorage implements DurableStorage {
             Bytes head,
             Bytes body)
             throws StorageException {
-        Journal open = working();
+        Journal open = working().journal();
         RecordLayout.check(group, kind, slotFrom, slotTo, (long) head.length() + body.length());
         try {
             open.append(group, kind, slotFrom, slotTo, promisedRound, promisedNode, head, body);
@@ -518,58 +502,23 @@ public final class FileStorage implements DurableStorage {
 
     @Override
     public void sync() throws StorageException {
-        Journal open = working();
-        try {
-            open.sync();
-            pollKeys();
-        } catch (IOException | RuntimeException | Error e) {
-            throw failed(e, open);
-        }
+        changeJournal(JournalUpkeep::sync);
     }
 
     @Override
     public void idle() throws StorageException {
-        Journal open = working();
-        try {
-            open.mark();
-            open.measure();
-            opened(directory).diskReserve().ensureMinimum();
-            opened(segmentPreallocator).retry();
-            pollKeys();
-        } catch (IOException | RuntimeException | Error e) {
-            throw failed(e, open);
-        }
-        idleCalls++;
-        if (background == null ? System.nanoTime() - checkedNanos >= CHECK_NANOS : idleCalls >= IDLE_CALLS_PER_CHECK) {
-            checkFiles(SNAPSHOTS_PER_CHECK);
-        }
+        changeJournal(JournalUpkeep::idle);
     }
 
     @Override
     public void checkFiles() throws StorageException {
-        checkFiles(Integer.MAX_VALUE);
-    }
-
-    private void checkFiles(int snapshotsMax) throws StorageException {
-        Journal open = working();
-        try {
-            opened(directoryCheck).run(snapshotsMax);
-        } catch (IOException | RuntimeException | Error e) {
-            throw failed(e, open);
-        }
-        checkedNanos = System.nanoTime();
-        idleCalls = 0;
+        changeJournal(open -> open.check().run(Integer.MAX_VALUE));
     }
 
     @Override
     public void recordEnd() throws StorageException {
         checkFiles();
-        Journal open = working();
-        try {
-            open.recordEnd();
-        } catch (IOException | RuntimeException | Error e) {
-            throw failed(e, open);
-        }
+        changeJournal(open -> open.journal().recordEnd());
     }
 
     @Override
@@ -597,29 +546,15 @@ public final class FileStorage implements DurableStorage {
     }
 
     private void trim(List<GroupTrim> trims, int keeper, long keepBytes) throws StorageException {
-        Journal open = working();
         sync(); // The rewritten records must be durable before the originals are deleted.
-        trims.forEach(trim -> Trimmer.check(trim, keepBytes, open.durable()));
-        try {
-            Objects.requireNonNull(trimmer).trim(trims, keeper, keepBytes, open.durable());
-        } catch (IOException | RuntimeException | Error e) {
-            throw failed(e, open);
-        }
+        long durable = durablePosition();
+        trims.forEach(trim -> Trimmer.check(trim, keepBytes, durable));
+        changeJournal(open -> open.trimmer().trim(trims, keeper, keepBytes, durable));
     }
 
     @Override
     public long trimmedUpTo(int group) {
         return opened(directory).manifest().trim(group).upTo();
-    }
-
-    /**
-     * Periodically reloads the encryption keys. A simulated storage has no clock, so it reloads its keys only when it
-     * starts a new file, or on request.
-     */
-    private void pollKeys() {
-        if (background == null) {
-            keys.poll();
-        }
     }
 
     @Override
@@ -644,21 +579,8 @@ public final class FileStorage implements DurableStorage {
 
     @Override
     public long rollJournal() throws StorageException {
-        Journal open = working();
-        try {
-            if (!gauge.space().isFull()) { // On a full disk, a new segment would take space that the node needs.
-                open.rollIfOutdated();
-            }
-        } catch (IOException | RuntimeException | Error e) {
-            throw failed(e, open);
-        }
-        List<Segment> segments = index.segments();
-        for (int i = segments.size() - 1; i > 0; i--) {
-            if (keys.isOutdated(segments.get(i - 1).name)) {
-                return segments.get(i).header.logicalStart();
-            }
-        }
-        return 0;
+        changeJournal(JournalUpkeep::rollIfOutdated);
+        return recovered().oldKeysEnd();
     }
 
     @Override
@@ -677,10 +599,10 @@ public final class FileStorage implements DurableStorage {
 
     @Override
     public long appendableBytes() {
-        return salvages ? 0 : recovered().appendableBytes();
+        return salvages ? 0 : recovered().journal().appendableBytes();
     }
 
-    private Journal working() throws StorageException {
+    private JournalUpkeep working() throws StorageException {
         StorageException latched = failure;
         if (latched != null) {
             throw latched;
@@ -688,8 +610,8 @@ public final class FileStorage implements DurableStorage {
         return recovered();
     }
 
-    private Journal recovered() {
-        Journal open = journal;
+    private JournalUpkeep recovered() {
+        JournalUpkeep open = upkeep;
         if (open == null) {
             throw new IllegalStateException("not replayed");
         }
@@ -708,7 +630,9 @@ public final class FileStorage implements DurableStorage {
 
     @Override
     public long durablePosition() {
-        return salvages ? opened(directory).manifest().durable() : recovered().durable();
+        return salvages
+                ? opened(directory).manifest().durable()
+                : recovered().journal().durable();
     }
 
     @Override
@@ -766,27 +690,19 @@ public final class FileStorage implements DurableStorage {
     public void close() {
         closeQuietly(scrubber);
         closeQuietly(snapshots == null ? null : snapshots::close);
-        if (segmentPreallocator != null) {
-            segmentPreallocator.close();
-        }
-        if (backgroundDeleter != null) {
-            backgroundDeleter.close();
-        }
+        closeQuietly(upkeep == null ? null : upkeep.spares()::close);
+        closeQuietly(backgroundDeleter == null ? null : backgroundDeleter::close);
         ownThreads.forEach(this::closeQuietly); // This is quick, because each thread stops after its current write.
         ownThreads.clear();
         closeQuietly(reader == null ? null : reader::close);
-        closeQuietly(journal == null ? null : journal::close);
+        closeQuietly(upkeep == null ? null : upkeep.journal()::close);
         directory = null;
-        index = new SlotIndex(); // The next open rebuilds the index.
         backgroundDeleter = null;
         snapshots = null;
         scrubber = null;
-        directoryCheck = null;
         salvages = false;
-        segmentPreallocator = null;
         reader = null;
-        journal = null;
-        trimmer = null;
+        upkeep = null;
         closeQuietly(lock); // Unlock last, because another thread may open the storage afterwards.
         lock = null;
     }

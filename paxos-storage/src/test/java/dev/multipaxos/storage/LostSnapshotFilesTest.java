@@ -64,12 +64,12 @@ class LostSnapshotFilesTest {
         FileSnapshots snapshots = (FileSnapshots) storage.snapshots();
         snapshots.watch(reported::add);
         SnapshotStore.Id id = commit(storage, 1, 10, content(10, BYTES));
-        snapshots.checkFiles();
+        snapshots.checkFiles(Integer.MAX_VALUE);
         assertThat(reported).isEmpty();
 
         lose(files().get(0), isRemoved);
-        snapshots.checkFiles();
-        snapshots.checkFiles();
+        snapshots.checkFiles(Integer.MAX_VALUE);
+        snapshots.checkFiles(Integer.MAX_VALUE);
         assertThat(reported).containsExactly(id);
         assertThatThrownBy(() -> snapshots.latest(1)).hasMessageContainingAll("DAMAGED", "snapshot-1-10-");
 

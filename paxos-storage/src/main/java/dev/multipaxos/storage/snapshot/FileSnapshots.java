@@ -558,11 +558,6 @@ public final class FileSnapshots implements SnapshotStore {
         watcher = lost;
     }
 
-    /** Works like {@link #checkFiles(int)} for all files. */
-    public void checkFiles() {
-        checkFiles(Integer.MAX_VALUE);
-    }
-
     /**
      * Compares the size of each snapshot's file with the expected size, without reading the file. A snapshot that was
      * usable, and is now missing or known to be corrupt, is reported to the watcher once.

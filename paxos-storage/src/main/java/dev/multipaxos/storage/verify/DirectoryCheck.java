@@ -26,6 +26,13 @@ import org.slf4j.Logger;
  */
 public final class DirectoryCheck {
     private static final Logger LOG = OneLineLog.of(DirectoryCheck.class);
+    private static final long INTERVAL_NANOS = 2_000_000_000L;
+
+    /** A simulated storage has no clock, so one in this many polls runs a check. */
+    private static final int POLLS_PER_CHECK = 4;
+
+    /** A periodic check opens at most this many snapshot files, because all writes wait for it. */
+    private static final int SNAPSHOTS_PER_CHECK = 256;
 
     private final StorageDirectory directory;
     private final SlotIndex index;
@@ -35,6 +42,8 @@ public final class DirectoryCheck {
     private final @Nullable DamageListener listener;
     private final Set<Segment> reported = new HashSet<>();
     private List<SnapshotStore.Id> knownSnapshots;
+    private long checkedNanos = System.nanoTime();
+    private int polls;
 
     public DirectoryCheck(
             StorageDirectory directory,
@@ -50,6 +59,13 @@ public final class DirectoryCheck {
         this.snapshots = snapshots;
         this.listener = listener;
         this.knownSnapshots = snapshots.whole();
+    }
+
+    /** Runs the periodic check if it is due. */
+    public void poll(boolean hasClock) throws IOException {
+        if (hasClock ? System.nanoTime() - checkedNanos >= INTERVAL_NANOS : ++polls >= POLLS_PER_CHECK) {
+            run(SNAPSHOTS_PER_CHECK);
+        }
     }
 
     /**
@@ -84,6 +100,8 @@ public final class DirectoryCheck {
             journal.recordBounds(); // The records that a snapshot covers can then be lost without harm.
         }
         knownSnapshots = now;
+        checkedNanos = System.nanoTime();
+        polls = 0;
     }
 
     private void restoreLock() throws IOException {
