@@ -69,6 +69,7 @@ public final class StorageDirectory {
     private boolean lacksLastSegment;
     private @Nullable IdentityFile identityFile;
     private volatile @Nullable Manifest manifest; // Replaced by the storage thread.
+    private ByteBuffer writtenManifest = ByteBuffer.allocate(0); // Spares each periodic check the encoding.
 
     public StorageDirectory(Disk disk, LongSupplier random, int segmentBytes, Keyring keyring) {
         this.disk = disk;
@@ -323,8 +324,10 @@ public final class StorageDirectory {
             LOG.debug("{}: the metadata files could not be checked", path(), e); // The next check tries again.
             return;
         }
-        checkIsOwn(listed);
-        restore(listed, identity, new ClosedFile(owner(), manifest()));
+        if (differs(listed, writtenManifest) || differs(identity, owner().encode())) {
+            checkIsOwn(listed);
+            restore(listed, identity, new ClosedFile(owner(), manifest()));
+        }
     }
 
     /**
@@ -364,7 +367,9 @@ public final class StorageDirectory {
     }
 
     private void write(Manifest next) throws IOException {
-        manifestFile(disk).write(next.encode(), diskReserve);
+        ByteBuffer payload = next.encode();
+        manifestFile(disk).write(payload, diskReserve);
+        writtenManifest = payload;
         manifest = next;
     }
 
