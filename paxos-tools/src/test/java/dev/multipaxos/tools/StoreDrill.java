@@ -10,6 +10,7 @@ import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.operator.GroupInfo;
 import dev.multipaxos.operator.GroupListing;
 import dev.multipaxos.operator.Operator;
+import dev.multipaxos.ranges.Ranges;
 import dev.multipaxos.tools.StoreDrillHost.Start;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.util.Directories;
@@ -93,6 +94,9 @@ final class StoreDrill {
 
         report("three hosts take the other rows");
         fill(size.rows() / 4, size.rows());
+        if (kind == DrillTable.Kind.RANGES) {
+            awaitSplits();
+        }
         awaitCaughtUp(1, 2, SURVIVOR);
 
         report("the hosts restart with a low transfer rate");
@@ -108,6 +112,17 @@ final class StoreDrill {
                         .mapToObj(key -> new DrillRow(key, 0))
                         .toList());
             }
+        }
+    }
+
+    /** The fill can outrun the splits. A late split moves far more rows than the bound on the backup allows for. */
+    private void awaitSplits() {
+        try (Ranges ranges = Ranges.builder()
+                .servers(old.addresses())
+                .deadline(DrillTable.DEADLINE)
+                .start()) {
+            await(() -> ranges.status().stream()
+                    .allMatch(range -> range.answers() && !range.transferring() && range.bytes() <= size.splitBytes()));
         }
     }
 
@@ -134,7 +149,7 @@ final class StoreDrill {
 
         long dataBytes = size.bytes() + (long) IntStream.of(before).sum() * DrillRow.BYTES;
         long writtenBytes = SteadyWriters.bytesBetween(before, after);
-        // A split sends half of a range through the log of the new range.
+        // A timely split sends at most half of a range through the log of the new range.
         long logBytes = writtenBytes + splits * size.splitBytes() / 2;
         long backupBytes = Files.size(file);
         figure("rows before the backup", "%,d MiB", dataBytes >> 20);
