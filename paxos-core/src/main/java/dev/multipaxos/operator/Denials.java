@@ -39,7 +39,7 @@ final class Denials {
     static PaxosException reported(PaxosException.Unavailable failure) {
         String denials = String.valueOf(failure.getMessage())
                 .lines()
-                .filter(line -> RefusalTexts.codeOfResponse(ErrorCode.NONE, line) == ErrorCode.DENIED)
+                .filter(RefusalTexts::isDenial)
                 .map(String::strip)
                 .collect(Collectors.joining("\n  "));
         if (denials.isEmpty()) {

@@ -81,11 +81,21 @@ public final class RefusalTexts {
         return start < 0 ? null : text.substring(start + prefix.length());
     }
 
+    /** {@return whether a text reports a denial} The survey of a cluster keeps only the text of each failure. */
+    public static boolean isDenial(String text) {
+        return text.contains("denied by the authorizer");
+    }
+
+    /** {@return whether a range server of an earlier version has failed to decode a request} */
+    public static boolean isUnknownToRanges(String text) {
+        return text.contains("paxos-ranges") && text.contains("a later version");
+    }
+
     /** {@return the code of a failed request} The text counts only if the response has no code. */
     public static ErrorCode codeOfResponse(ErrorCode sent, String text) {
         if (sent != ErrorCode.NONE) {
             return sent;
-        } else if (text.contains("denied by the authorizer")) {
+        } else if (isDenial(text)) {
             return ErrorCode.DENIED;
         }
         return text.contains("a later version of paxos-sql") ? ErrorCode.UNSUPPORTED : ErrorCode.OTHER;

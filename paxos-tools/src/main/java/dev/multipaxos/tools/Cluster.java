@@ -15,7 +15,6 @@ import dev.multipaxos.transport.netty.NettyOptions;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
 import dev.multipaxos.transport.netty.Tls;
-import dev.multipaxos.util.Completions;
 import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.client.DiscoveryResponse;
 import java.io.IOException;
@@ -203,12 +202,6 @@ record Cluster(
         } catch (PaxosException.InvalidConfiguration e) {
             throw new CommandFailed(CommandFailed.USAGE, String.valueOf(e.getMessage()));
         }
-    }
-
-    /** {@return the reason why a request failed, without the member's address at the start of the message} */
-    static String failureReason(String address, Throwable failure) {
-        String failureReason = String.valueOf(Completions.unwrap(failure).getMessage());
-        return failureReason.startsWith(address + ": ") ? failureReason.substring(address.length() + 2) : failureReason;
     }
 
     /**

@@ -2,7 +2,6 @@ package dev.multipaxos.tools;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.ranges.RangesException;
-import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.RefusalTexts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -58,16 +57,12 @@ final class CommandFailed extends RuntimeException {
 
     /** {@return the failure of a command that has got no status from a member} A denial is no outage. */
     static CommandFailed withoutStatus(String message) {
-        return new CommandFailed(isDenial(message) ? FAILED : UNAVAILABLE, message);
+        return new CommandFailed(RefusalTexts.isDenial(message) ? FAILED : UNAVAILABLE, message);
     }
 
     /** {@return the predicate of a sentence that says why a member has given no status} */
     static String whyNoStatus(String failure) {
-        return (isDenial(failure) ? "denies the request: " : "does not respond: ") + failure;
-    }
-
-    private static boolean isDenial(String text) {
-        return RefusalTexts.codeOfResponse(ErrorCode.NONE, text) == ErrorCode.DENIED;
+        return (RefusalTexts.isDenial(failure) ? "denies the request: " : "does not respond: ") + failure;
     }
 
     /** {@return a readable message for an I/O failure} Some of Java's messages contain only the file name. */

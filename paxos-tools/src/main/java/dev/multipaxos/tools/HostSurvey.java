@@ -4,6 +4,7 @@ import dev.multipaxos.HostStatus;
 import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.operator.ClusterSurvey.Entry;
 import dev.multipaxos.operator.Operator;
+import dev.multipaxos.operator.remote.Waits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +33,7 @@ record HostSurvey(ClusterSurvey catalog, SortedMap<Integer, HostStatus> statuses
                 statuses.put(id, request.join());
             } catch (CompletionException e) {
                 Entry host = Surveys.member(catalog, id);
-                String failure = Cluster.failureReason(host.reachedAt(), e);
+                String failure = Waits.reason(host.reachedAt(), e);
                 hosts.set(
                         hosts.indexOf(host),
                         new Entry(id, host.address(), host.reachedAt(), host.isWitness(), null, failure));

@@ -3,6 +3,7 @@ package dev.multipaxos.tools;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.operator.Operator;
+import dev.multipaxos.operator.remote.Waits;
 import dev.multipaxos.wire.RefusalTexts;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,7 +34,7 @@ final class NonMembers {
                     CompletableFuture.completedFuture(address)
                             .thenCompose(operator::status) // The survey reports a malformed address.
                             .thenApply(status -> Optional.of(new Node(address, status)))
-                            .exceptionally(failure -> waiting(address, Cluster.failureReason(address, failure))));
+                            .exceptionally(failure -> waiting(address, Waits.reason(address, failure))));
         }
     }
 

@@ -72,15 +72,7 @@ final class RecoverCommand implements Callable<Integer> {
     RecoverCommand() {}
 
     @Override
-    public Integer call() {
-        try {
-            return recover();
-        } catch (IOException e) {
-            throw new CommandFailed(CommandFailed.FAILED, text(e));
-        }
-    }
-
-    private int recover() throws IOException {
+    public Integer call() throws IOException {
         List<SurvivingReplica> survivors = new ArrayList<>();
         for (String directory : directories) {
             survivors.add(
@@ -113,7 +105,8 @@ final class RecoverCommand implements Callable<Integer> {
                     survivor.opened(restoration);
                     shortfalls.put(survivor, restoration.shortfall());
                 } catch (IOException e) {
-                    problems.put(survivor, survivor.directory() + ": " + found.withOriginalPaths(text(e)));
+                    problems.put(
+                            survivor, survivor.directory() + ": " + found.withOriginalPaths(CommandFailed.text(e)));
                 }
             }
         }
@@ -152,15 +145,9 @@ final class RecoverCommand implements Callable<Integer> {
             member.configure(restoration, group);
             make(survivors, restoration);
         } catch (IOException e) {
-            throw new CommandFailed(CommandFailed.FAILED, found.withOriginalPaths(text(e)));
+            throw new CommandFailed(CommandFailed.FAILED, found.withOriginalPaths(CommandFailed.text(e)));
         }
         return 0;
-    }
-
-    /** {@return the message of a failure, without the storage's advice to run this command} */
-    private static String text(IOException failure) {
-        return CommandFailed.text(failure)
-                .replace("rebuild the cluster with paxos recover", "recover from the other members' directories");
     }
 
     private FileStorage storage(SurvivingReplica survivor) throws IOException {

@@ -4,6 +4,7 @@ import dev.multipaxos.NodeStatus;
 import dev.multipaxos.StoreStatus;
 import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.operator.Operator;
+import dev.multipaxos.operator.remote.Waits;
 import dev.multipaxos.spi.EncryptionStatus;
 import java.io.IOException;
 import java.util.List;
@@ -74,7 +75,7 @@ final class RotateKeysCommand implements Callable<Integer> {
             throw new CommandFailed(
                     CommandFailed.FAILED,
                     "member " + member.id() + " has not finished the key rotation, so keep its old keys: "
-                            + Cluster.failureReason(address, e));
+                            + Waits.reason(address, e));
         }
     }
 

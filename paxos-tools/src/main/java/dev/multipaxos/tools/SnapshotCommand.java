@@ -5,6 +5,7 @@ import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.operator.GroupInfo;
 import dev.multipaxos.operator.GroupListing;
 import dev.multipaxos.operator.Operator;
+import dev.multipaxos.operator.remote.Waits;
 import dev.multipaxos.wire.PeerText;
 import java.io.IOException;
 import java.util.List;
@@ -99,7 +100,7 @@ final class SnapshotCommand implements Callable<Integer> {
             throw new CommandFailed(
                     CommandFailed.FAILED,
                     target.name(member) + " failed to take a snapshot" + target.ofGroup() + ": "
-                            + Cluster.failureReason(address, e));
+                            + Waits.reason(address, e));
         }
     }
 
@@ -118,7 +119,7 @@ final class SnapshotCommand implements Callable<Integer> {
             window.acquireUninterruptibly();
             CompletableFuture<?> unused = operator.group(name).snapshot(address).whenComplete((slot, failure) -> {
                 if (failure != null) {
-                    failures.put(name, Cluster.failureReason(address, failure));
+                    failures.put(name, Waits.reason(address, failure));
                 }
                 window.release();
             });

@@ -3,6 +3,7 @@ package dev.multipaxos.tools;
 import dev.multipaxos.HostStatus;
 import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.operator.Operator;
+import dev.multipaxos.operator.remote.Waits;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -131,7 +132,7 @@ final class TransferCommand implements Callable<Integer> {
         if (!drained.isZero()) {
             if (status.catalogLeader() == host) {
                 catalogProblem = operator.transferLeadership(address, 0)
-                        .handle((leader, failure) -> failure == null ? "" : Cluster.failureReason(address, failure))
+                        .handle((leader, failure) -> failure == null ? "" : Waits.reason(address, failure))
                         .join();
             }
             status = awaitDrained(

@@ -212,7 +212,7 @@ class RecoverStoresTest {
                 .doesNotContain("1970", "loses nothing");
         assertThat(recover(3, list(3), old, data(1)).err())
                 .contains("nothing was restored", "--allow-incomplete")
-                .doesNotContain("with paxos recover");
+                .doesNotContain("run paxos recover");
         succeeds(recover(3, list(3), old, data(1), "--allow-incomplete"));
 
         try (var node = node(3, storage(3)).member(3, members(3)).start()) {
@@ -300,7 +300,7 @@ class RecoverStoresTest {
         Files.write(data(1).resolve("IDENTITY"), new byte[8192]);
         CommandOutput refused = paxos("recover", data(1));
         assertThat(refused.code()).isNotZero();
-        assertThat(refused.err()).doesNotContain("with paxos recover");
+        assertThat(refused.err()).doesNotContain("run paxos recover");
     }
 
     /** File locks belong to a process, so the command runs in another one. */

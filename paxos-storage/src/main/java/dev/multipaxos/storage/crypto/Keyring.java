@@ -4,6 +4,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.StorageKeys;
+import dev.multipaxos.storage.io.StorageErrors.KeysUnread;
 import dev.multipaxos.storage.io.StorageErrors;
 import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
@@ -104,7 +105,7 @@ public final class Keyring {
         current = source == null ? null : loadCurrent(source);
     }
 
-    private @Nullable String loadCurrent(StorageKeys keys) throws StorageException {
+    private @Nullable String loadCurrent(StorageKeys keys) throws KeysUnread {
         String id;
         boolean wasInterrupted = Thread.currentThread().isInterrupted();
         try {
@@ -191,8 +192,8 @@ public final class Keyring {
         synchronized (reloading) { // An older response must never replace a newer one.
             try {
                 current = loadCurrent(keys);
-            } catch (StorageException e) {
-                problem = StorageErrors.keyProblem(e);
+            } catch (KeysUnread e) {
+                problem = e.problem;
                 throw e;
             }
             problem = oldKeyProblem(keys);
@@ -205,8 +206,8 @@ public final class Keyring {
                 checkSupplied(keys, id);
             }
             return "";
-        } catch (StorageException e) {
-            return StorageErrors.keyProblem(e);
+        } catch (KeysUnread e) {
+            return e.problem;
         }
     }
 
@@ -214,7 +215,7 @@ public final class Keyring {
      * Checks that the application still supplies a key. The check is skipped if the key was never loaded in this run.
      * Such a key is used only by discarded snapshots, which a restart does not read.
      */
-    private void checkSupplied(StorageKeys keys, String id) throws StorageException {
+    private void checkSupplied(StorageKeys keys, String id) throws KeysUnread {
         SecretKey before = known.get(id);
         if (before == null || id.equals(current)) {
             return;
@@ -318,7 +319,7 @@ public final class Keyring {
     }
 
     /** Fetches a key from the source, and caches it unless a key with this id is already cached. */
-    private @Nullable SecretKey fetch(StorageKeys keys, String id) throws StorageException {
+    private @Nullable SecretKey fetch(StorageKeys keys, String id) throws KeysUnread {
         SecretKey key;
         boolean wasInterrupted = Thread.currentThread().isInterrupted();
         try {

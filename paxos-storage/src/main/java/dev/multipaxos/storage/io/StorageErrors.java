@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 public final class StorageErrors {
     private static final String REPLACE =
             " If you cannot restore the disk to its previous state, this member is lost. Replace it while the"
-                    + " other members are a majority (docs/guide/replacing-a-node.md). Otherwise rebuild the cluster"
-                    + " with paxos recover, or restore a backup (docs/guide/recovery.md).";
+                    + " other members are a majority (docs/guide/replacing-a-node.md). Otherwise run paxos recover"
+                    + " on the directories of all surviving members, or restore a backup (docs/guide/recovery.md).";
 
     /** The error text for a segment after which the journal continues in another directory. */
     public static final String ABANDONED = "it was moved, or its volume was unmounted, while the member was running."
@@ -122,18 +122,22 @@ public final class StorageErrors {
                 null);
     }
 
-    public static StorageException keysUnread(String directory, String what, @Nullable Exception cause) {
-        return new StorageException(
-                Code.MISSING_FILE,
-                directory + ": its keys cannot be used: " + what
-                        + (cause == null ? "" : ": " + (cause instanceof IOException ? cause.getMessage() : cause))
-                        + ". Nothing was changed.",
-                cause);
+    /** Signals that the application's keys cannot be used. */
+    public static final class KeysUnread extends StorageException {
+        private static final long serialVersionUID = 1;
+
+        /** The problem, as the status of a running member reports it. */
+        public final String problem;
+
+        private KeysUnread(String problem, @Nullable Exception cause) {
+            super(Code.MISSING_FILE, problem + ". Nothing was changed.", cause);
+            this.problem = problem;
+        }
     }
 
-    /** {@return the message of {@link #keysUnread} without the parts that apply only at startup} */
-    public static String keyProblem(StorageException unread) {
-        return String.valueOf(unread.getMessage()).replaceAll("^[A-Z_]+: |\\. Nothing was changed\\.$", "");
+    public static KeysUnread keysUnread(String directory, String what, @Nullable Exception cause) {
+        String why = cause == null ? "" : ": " + (cause instanceof IOException ? cause.getMessage() : cause);
+        return new KeysUnread(directory + ": its keys cannot be used: " + what + why, cause);
     }
 
     public static StorageException unencrypted(String file) {

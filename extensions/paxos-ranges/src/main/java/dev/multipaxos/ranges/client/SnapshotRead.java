@@ -11,9 +11,9 @@ import dev.multipaxos.ranges.proto.RangesProto.Read;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
-import dev.multipaxos.ranges.wire.Messages;
 import dev.multipaxos.ranges.wire.Span;
 import dev.multipaxos.util.Completions;
+import dev.multipaxos.wire.RefusalTexts;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -139,7 +139,7 @@ public final class SnapshotRead implements Source {
     private static Throwable explain(PaxosException.NotExecuted refusal, Throwable failure) {
         Throwable cause = Completions.unwrap(failure);
         boolean isUnknown = cause instanceof PaxosException.QueryFailed
-                && String.valueOf(cause.getMessage()).contains(Messages.LATER_VERSION);
+                && RefusalTexts.isUnknownToRanges(String.valueOf(cause.getMessage()));
         return isUnknown
                 ? new PaxosException.NotExecuted(refusal.getMessage()
                         + ". For views without the permission to propose, upgrade the range servers")

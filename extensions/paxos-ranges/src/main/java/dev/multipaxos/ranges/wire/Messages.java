@@ -20,9 +20,6 @@ import java.util.function.Predicate;
  * result may be a rejection.
  */
 public final class Messages {
-    /** Ends the message about a request of an unknown kind. Earlier versions send the same text. */
-    public static final String LATER_VERSION = ", or one from a later version";
-
     public static final Codec<Request> REQUESTS =
             codec(Request.parser(), "request", request -> request.getKindCase() != Request.KindCase.KIND_NOT_SET);
 
@@ -64,7 +61,8 @@ public final class Messages {
                     throw new IllegalArgumentException("not a valid paxos-ranges " + what + ": " + e.getMessage(), e);
                 }
                 if (!isKnown.test(message)) {
-                    throw new IllegalArgumentException("not a valid paxos-ranges " + what + LATER_VERSION);
+                    throw new IllegalArgumentException(
+                            "not a valid paxos-ranges " + what + ", or one from a later version");
                 }
                 return message;
             }
