@@ -10,7 +10,7 @@ import dev.multipaxos.spi.StorageException.Code;
 import dev.multipaxos.storage.Fixture.Stored;
 import dev.multipaxos.storage.disk.DiskFile;
 import dev.multipaxos.storage.disk.FileSystemDisk;
-import dev.multipaxos.storage.format.Segment;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.util.DirectoryLock;
 import java.io.Closeable;
 import java.io.File;
@@ -28,7 +28,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -46,11 +45,10 @@ class RealDiskTest {
     }
 
     private List<Long> segmentSizes() throws IOException {
-        try (var files = Files.list(temp)) {
-            return files.filter(file -> file.toString().endsWith(".log"))
-                    .map(file -> file.toFile().length())
-                    .toList();
-        }
+        return Directories.list(temp).stream()
+                .filter(file -> file.toString().endsWith(".log"))
+                .map(file -> file.toFile().length())
+                .toList();
     }
 
     @Tag("long")
@@ -344,9 +342,6 @@ class RealDiskTest {
         }
         assertThat(Thread.getAllStackTraces().keySet())
                 .noneMatch(thread -> thread.getName().startsWith("paxos-storage-"));
-        try (Stream<Path> files = Files.list(temp)) {
-            assertThat(files.filter(file -> Segment.isName(file.getFileName().toString())))
-                    .hasSize(1);
-        }
+        assertThat(segmentSizes()).hasSize(1);
     }
 }

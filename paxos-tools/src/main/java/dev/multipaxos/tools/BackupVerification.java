@@ -4,11 +4,11 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import dev.multipaxos.operator.BackupKeys;
 import dev.multipaxos.operator.BackupReport;
 import dev.multipaxos.operator.BackupReport.Slots;
+import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The part of {@code paxos verify} that checks backups. */
@@ -26,10 +26,8 @@ final class BackupVerification {
         } else if (Files.exists(path.resolve("IDENTITY")) || Files.exists(path.resolve("MANIFEST"))) {
             return false;
         }
-        try (Stream<Path> files = Files.list(path)) {
-            return files.map(file -> file.getFileName().toString())
-                    .anyMatch(name -> name.endsWith(".paxos") || name.equals("PROGRESS"));
-        }
+        return Directories.list(path).stream()
+                .anyMatch(file -> file.toString().endsWith(".paxos") || file.endsWith("PROGRESS"));
     }
 
     /** Verifies a backup and prints the result. {@return the exit code} */

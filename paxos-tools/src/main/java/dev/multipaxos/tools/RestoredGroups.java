@@ -3,7 +3,7 @@ package dev.multipaxos.tools;
 import com.fasterxml.jackson.core.JsonGenerator;
 import dev.multipaxos.operator.Restoration;
 import dev.multipaxos.operator.RestoredGroup;
-import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.operator.format.GroupNames;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -21,13 +21,9 @@ final class RestoredGroups {
         String what = !restoration.isOfHosts()
                 ? "up to slot " + restoration.slot() + ", "
                 : groups.size() == 1
-                        ? name(groups.get(0)) + " up to slot " + restoration.slot() + ", "
+                        ? GroupNames.quote(groups.get(0).name()) + " up to slot " + restoration.slot() + ", "
                         : groups.size() + " groups, up to ";
         return what + restoration.time();
-    }
-
-    private static String name(RestoredGroup group) {
-        return "group " + PeerText.quoted(group.name());
     }
 
     /** Prints a line for each group that is not complete, the worst first. */
@@ -35,7 +31,8 @@ final class RestoredGroups {
         restoration.groups().stream()
                 .filter(group -> group.state() != RestoredGroup.State.COMPLETE)
                 .sorted(Comparator.comparing(RestoredGroup::state).reversed().thenComparing(RestoredGroup::name))
-                .forEach(group -> output.line(name(group) + ": " + group.state() + ", " + group.remark()));
+                .forEach(group ->
+                        output.line(GroupNames.quote(group.name()) + ": " + group.state() + ", " + group.remark()));
     }
 
     static void printConsistency(Restoration restoration, Output output) {

@@ -8,6 +8,7 @@ import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.fixtures.Launcher.Result;
 import dev.multipaxos.transport.netty.NettyOptions;
 import dev.multipaxos.transport.netty.NettyTransport;
+import dev.multipaxos.util.Directories;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -15,10 +16,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -51,16 +50,13 @@ class ArchiveIT {
     @BeforeEach
     void unpack() throws IOException {
         Path place = Files.createDirectories(directory.resolve("a path with spaces"));
-        List<Path> archives = new ArrayList<>();
-        try (Stream<Path> built = Files.list(Path.of("target").toAbsolutePath())) {
-            built.filter(file -> file.toString().endsWith(".tar.gz")).forEach(archives::add);
-        }
+        List<Path> archives = Directories.list(Path.of("target").toAbsolutePath()).stream()
+                .filter(file -> file.toString().endsWith(".tar.gz"))
+                .toList();
         assertThat(archives).hasSize(1);
         assertThat(run(place, Map.of(), "tar", "xzf", archives.get(0).toString()))
                 .isEqualTo(new Result(0, ""));
-        try (Stream<Path> top = Files.list(place)) {
-            unpacked = top.findFirst().orElseThrow();
-        }
+        unpacked = Directories.list(place).get(0);
     }
 
     @Test

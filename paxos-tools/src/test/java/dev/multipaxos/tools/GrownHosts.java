@@ -209,11 +209,12 @@ final class GrownHosts {
         }
     }
 
-    private static void copy(Path from, Path to) throws IOException {
+    static Path copy(Path from, Path to) throws IOException {
         try (Stream<Path> files = Files.walk(from)) {
             for (Path file : files.toList()) {
                 Files.copy(file, to.resolve(from.relativize(file)));
             }
         }
+        return to;
     }
 }

@@ -10,6 +10,7 @@ import dev.multipaxos.core.Value;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.storage.disk.FileSystemDisk;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.Command;
@@ -113,9 +114,7 @@ class PaxosLogTest {
     }
 
     private List<Path> files() throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.sorted().toList();
-        }
+        return Directories.list(directory);
     }
 
     private List<Path> segments() throws IOException {

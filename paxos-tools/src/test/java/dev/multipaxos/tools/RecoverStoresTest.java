@@ -156,15 +156,6 @@ class RecoverStoresTest {
         return contents;
     }
 
-    private static Path copy(Path tree, Path target) throws IOException {
-        for (Path file : Directories.files(tree)) {
-            Path copy = target.resolve(tree.relativize(file));
-            Files.createDirectories(copy.resolveSibling(""));
-            Files.copy(file, copy);
-        }
-        return target;
-    }
-
     private static void deleteSegments(Path data) throws IOException {
         for (Path file : Directories.list(data)) {
             if (file.toString().endsWith(".log")) {
@@ -197,8 +188,8 @@ class RecoverStoresTest {
             one.propose("a").join();
             two.propose("b").join();
         }
-        Path old = copy(data(2), directory.resolve("old"));
-        Path oldStore = copy(store(2), directory.resolve("old-store"));
+        Path old = GrownHosts.copy(data(2), directory.resolve("old"));
+        Path oldStore = GrownHosts.copy(store(2), directory.resolve("old-store"));
         try (var two = node(2, storage(2)).member(2, members(1, 2)).start()) {
             var one = node(1, storage(1)).member(1, members(1, 2)).start();
             crash(one::close, () -> two.propose(LARGE).join());
@@ -226,7 +217,7 @@ class RecoverStoresTest {
         try (var node = node(1, storage(1)).member(1, members(1)).start()) {
             node.propose("a").join();
         }
-        Path old = copy(data(1), directory.resolve("old"));
+        Path old = GrownHosts.copy(data(1), directory.resolve("old"));
         runNode(storage(1));
         Directories.delete(store(1));
         deleteSegments(data(1));
@@ -244,7 +235,7 @@ class RecoverStoresTest {
             one.create(type, "g", 2).join().propose("a").join();
             assertThat(two.status().stopped()).isZero();
         }
-        Path old = copy(data(2), directory.resolve("old"));
+        Path old = GrownHosts.copy(data(2), directory.resolve("old"));
         try (PaxosHost two = host(2, 1, 2).types(counters(2)).start()) {
             var restarted = counters(1);
             PaxosHost one = host(1, 1, 2).types(restarted).start();
@@ -308,7 +299,7 @@ class RecoverStoresTest {
     @Tag("slow")
     void the_store_of_a_running_member_is_refused() throws IOException {
         long count = runNode(storage(1));
-        Path copied = copy(data(1), directory.resolve("copied"));
+        Path copied = GrownHosts.copy(data(1), directory.resolve("copied"));
 
         try (var node = node(1, storage(1)).member(1, members(1)).start()) {
             String output = Launcher.java(Paxos.class)
@@ -394,7 +385,7 @@ class RecoverStoresTest {
             trim(data(3), () -> other.propose(LARGE).join());
         }
         runNode(storage(1));
-        Path old = copy(store(1), directory.resolve("old"));
+        Path old = GrownHosts.copy(store(1), directory.resolve("old"));
         for (int round = 0; round < 3; round++) {
             runNode(storage(1));
         }

@@ -18,6 +18,7 @@ import dev.multipaxos.storage.format.IdentityFile;
 import dev.multipaxos.storage.format.Manifest;
 import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.storage.io.RedundantFile;
+import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
@@ -25,7 +26,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -185,10 +185,8 @@ class GoldenTest {
     private static void copy(String format, Path target) throws IOException, URISyntaxException {
         Path source = Path.of(Objects.requireNonNull(GoldenTest.class.getResource("/golden/" + format))
                 .toURI());
-        try (Stream<Path> files = Files.list(source)) {
-            for (Path file : files.toList()) {
-                Files.copy(file, target.resolve(file.getFileName().toString()));
-            }
+        for (Path file : Directories.list(source)) {
+            Files.copy(file, target.resolve(file.getFileName().toString()));
         }
     }
 }
