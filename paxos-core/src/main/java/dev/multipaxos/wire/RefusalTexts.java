@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The only class that recognizes a refusal by its text. Three kinds of refusal have no {@link ErrorCode}: a response of
  * an earlier version, a refused connection and a request that a codec cannot decode. The public interfaces of
- * transports and codecs pass only a text. The texts must not change, because earlier versions match them too.
+ * transports and codecs pass only a text, and so does the survey of a cluster. The texts must not change, because
+ * earlier versions match them too.
  */
 public final class RefusalTexts {
     /** The reason with which a member closes its clients' connections in an orderly stop. */
