@@ -604,8 +604,6 @@ class RecoverStoresTest {
         var other = GroupType.of("other", name -> new Counter(), Codec.int64(), Codec.int64());
         try (PaxosHost host = host(1, 1).types(stored, other).start()) {
             host.create(stored, "g").join().propose("a").join();
-            // A later write makes the journal record that the creation is chosen.
-            host.create(other, "next").join().propose(1L).join();
         }
 
         assertThatThrownBy(() -> host(1, 1).types(inHeap, other).start())
