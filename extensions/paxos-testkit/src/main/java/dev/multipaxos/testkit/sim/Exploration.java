@@ -143,7 +143,7 @@ final class Exploration {
                 coverage);
     }
 
-    /** {@return a hash of all events in all seeds; it also depends on the Java version and the class path} */
+    /** {@return a hash of all events in all seeds} */
     synchronized long traceHashes() {
         return traceHashes;
     }

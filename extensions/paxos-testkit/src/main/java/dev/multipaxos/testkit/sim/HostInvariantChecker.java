@@ -38,15 +38,17 @@ final class HostInvariantChecker {
 
     /** Holds the content of one decoded frame. */
     private static final class Content implements PeerFrames {
-        private @Nullable Message message;
+        private @Nullable Object decoded;
 
         @Override
-        public void onMessage(Envelope envelope, Message decoded) {
-            message = decoded;
+        public void onMessage(Envelope envelope, Message message) {
+            decoded = message;
         }
 
         @Override
-        public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {}
+        public void onControlMessage(Envelope envelope, ControlMessage controlMessage) {
+            decoded = controlMessage;
+        }
     }
 
     private final SimulatedCluster<?> cluster;
@@ -164,7 +166,7 @@ final class HostInvariantChecker {
             }
             Content content = new Content();
             PeerCodec.decode(frame, content);
-            return sent(host, PeerCodec.address(frame), content.message, frame, isBulk);
+            return sent(host, PeerCodec.address(frame), content.decoded, frame, isBulk);
         } catch (WireException e) {
             cluster.found(new AssertionError("codec: a frame of " + host + " cannot be decoded: " + e, e));
             return new SimulatedNetwork.Parcel(frame, null, "", isBulk);
@@ -172,7 +174,8 @@ final class HostInvariantChecker {
     }
 
     private SimulatedNetwork.Parcel sent(
-            SimulatedHost host, Envelope envelope, @Nullable Message message, Bytes frame, boolean isBulk) {
+            SimulatedHost host, Envelope envelope, @Nullable Object content, Bytes frame, boolean isBulk) {
+        Message message = content instanceof Message decoded ? decoded : null;
         boolean isOfCatalog = envelope.group() == BootstrapConfig.CATALOG;
         GroupChecker group = isOfCatalog ? catalog : groups.get(envelope.group());
         groupFrames += isOfCatalog ? 0 : 1;
@@ -180,6 +183,6 @@ final class HostInvariantChecker {
         if (group != null && group.sent(envelope.from(), host.incarnationNumber(), message)) {
             cluster.elected();
         }
-        return new SimulatedNetwork.Parcel(frame, message, group == null ? "" : group.name, isBulk);
+        return new SimulatedNetwork.Parcel(frame, content, group == null ? "" : group.name, isBulk);
     }
 }

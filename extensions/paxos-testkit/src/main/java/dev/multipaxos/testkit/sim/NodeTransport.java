@@ -48,7 +48,7 @@ final class NodeTransport extends SimulatedTransport {
                     !(decode(frame) instanceof ControlMessage.SnapshotRequest),
                     () -> "foreign state: " + node + " fetches the snapshot of a node that is not a member");
         }
-        return new SimulatedNetwork.Parcel(frame, message, "", false);
+        return new SimulatedNetwork.Parcel(frame, content instanceof ControlMessage ? content : message, "", false);
     }
 
     @Override

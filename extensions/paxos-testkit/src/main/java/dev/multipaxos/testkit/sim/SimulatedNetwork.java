@@ -54,11 +54,16 @@ final class SimulatedNetwork {
     /**
      * A frame and its content.
      *
-     * @param message the protocol message in the frame, if there is one
+     * @param content the {@link Message} or {@link ControlMessage} in the frame, if it is known
      * @param group the name of the frame's group on hosts, and otherwise empty
      * @param isBulk whether the frame arrives on the separate connection for bulk data, such as snapshots
      */
-    record Parcel(Bytes frame, @Nullable Message message, String group, boolean isBulk) {}
+    record Parcel(Bytes frame, @Nullable Object content, String group, boolean isBulk) {
+        @Nullable
+        Message message() {
+            return content instanceof Message message ? message : null;
+        }
+    }
 
     /**
      * A frame in flight. {@code frame} holds the bytes that will arrive. {@code incarnation} is that of the sender.
@@ -532,12 +537,14 @@ final class SimulatedNetwork {
     }
 
     private void carry(Flight flight, long due) {
+        // A digest holds a fingerprint of the class path, which must stay out of the trace hash.
+        int traced = flight.parcel.content() instanceof ControlMessage.ReplicaDigest ? 0 : flight.crc;
         simulation.at(
                 due,
                 Event.Kind.MESSAGE,
                 simulation.node(flight.to),
                 0,
-                (long) flight.from << 32 ^ flight.crc,
+                (long) flight.from << 32 ^ traced,
                 () -> arrive(flight));
     }
 
