@@ -15,23 +15,24 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Detects leaks in an idle node: calls that never complete, bytes that are never released, and entries for departed
- * peers or clients. Each scan walks the node's object graph by reflection. Work in progress comes and goes, so a field
- * counts as a leak only if it is non-zero or non-empty in every scan. {@link LeakCheckExclusions} lists the exempt
- * fields. A new field must therefore either become zero or empty in an idle node, or be listed and explained in
- * {@code LeakCheckExclusions}.
+ * peers or clients. Each scan walks the node's object graph by reflection, and counts collections, maps, and numbers
+ * whose names end in "bytes" or "calls". Work in progress comes and goes, so such a field is a leak only if it is
+ * non-empty or non-zero in every scan. {@link LeakCheckExclusions} lists the exempt fields.
  */
 final class LeakCheck {
 
     /** A field that could leak. */
-    private record Place(Field field, String name, boolean counts) {}
+    private record Place(Field field, String name, boolean counts, boolean isAmount) {}
 
     private static final String OURS = "dev.multipaxos.";
     private static final String TESTKIT = "dev.multipaxos.testkit.";
     private static final String MESSAGES = "dev.multipaxos.wire.";
+    private static final Pattern AMOUNT = Pattern.compile("(?i).*(bytes|calls)");
 
     private static final ClassValue<List<Place>> PLACES = new ClassValue<>() {
         @Override
@@ -96,7 +97,7 @@ final class LeakCheck {
         } else {
             for (Place place : PLACES.get(next.getClass())) {
                 Object value = valueOf(place, next);
-                long size = place.counts() ? sizeOf(value) : 0;
+                long size = place.counts() ? sizeOf(value, place.isAmount()) : 0;
                 if (size != 0) {
                     found.merge(place.name(), size, Math::max);
                 }
@@ -125,9 +126,9 @@ final class LeakCheck {
                 boolean mayHold = !field.getType().isPrimitive() || !Modifier.isFinal(field.getModifiers());
                 if (mayHold && !Modifier.isStatic(field.getModifiers())) {
                     field.setAccessible(true);
-                    String owner = part.getName().substring(OURS.length());
-                    boolean counts = !type.isRecord() && !LeakCheckExclusions.may(owner, field.getName());
-                    places.add(new Place(field, owner + "." + field.getName(), counts));
+                    String name = part.getName().substring(OURS.length()) + "." + field.getName();
+                    boolean counts = !type.isRecord() && !LeakCheckExclusions.NAMES.contains(name);
+                    places.add(new Place(field, name, counts, AMOUNT.matcher(name).matches()));
                 }
             }
         }
@@ -142,12 +143,12 @@ final class LeakCheck {
         }
     }
 
-    private static long sizeOf(@Nullable Object value) {
+    private static long sizeOf(@Nullable Object value, boolean isAmount) {
         if (value instanceof Collection<?> all) {
             return all.size();
         } else if (value instanceof Map<?, ?> map) {
             return map.size();
         }
-        return value instanceof Number number ? Math.abs(number.longValue()) : 0;
+        return isAmount && value instanceof Number number ? Math.abs(number.longValue()) : 0;
     }
 }

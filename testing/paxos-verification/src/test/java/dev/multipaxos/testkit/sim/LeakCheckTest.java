@@ -2,6 +2,7 @@ package dev.multipaxos.testkit.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.lang.reflect.Field;
 import java.util.Map;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -12,8 +13,6 @@ import org.junit.jupiter.api.Test;
  * Runs the check for resource leaks on the unmodified library. The library is loaded outside its Java module, so that
  * the check can read private fields. {@link LeakMutants} lists leaks that the check must detect.
  */
-@Tag("slow")
-@Tag("search")
 class LeakCheckTest {
 
     private static final long FIRST = 7_000;
@@ -21,6 +20,18 @@ class LeakCheckTest {
     private static final long EVENTS = 3_000;
 
     @Test
+    void every_exempt_field_exists() {
+        assertThat(LeakCheckExclusions.NAMES).allSatisfy(name -> {
+            int dot = name.lastIndexOf('.');
+            assertThat(Class.forName("dev.multipaxos." + name.substring(0, dot)).getDeclaredFields())
+                    .extracting(Field::getName)
+                    .contains(name.substring(dot + 1));
+        });
+    }
+
+    @Test
+    @Tag("slow")
+    @Tag("search")
     void an_idle_simulated_node_has_released_all_resources() {
         LongFunction<@Nullable String> library = new MutantLoader(Map.of()).seeds(EVENTS);
         for (long seed = FIRST; seed < FIRST + SEEDS; seed++) {
