@@ -155,6 +155,23 @@ class ReplicaTest {
     }
 
     @Test
+    void a_candidate_whose_prepares_are_lost_sends_them_again_and_then_tries_a_higher_ballot() {
+        Cluster cluster = Cluster.of(1, 2, 3);
+        List<Ballot> lost = new ArrayList<>();
+        for (int tick = 0; tick < 6 * cluster.parameters.electionTicks(); tick++) {
+            cluster.tick(1);
+            cluster.deliverAll(flight -> !(flight.message() instanceof Prepare));
+            for (Cluster.Flight flight : cluster.network) {
+                if (flight.to() == 2 && flight.message() instanceof Prepare prepare) {
+                    lost.add(prepare.ballot());
+                }
+            }
+            cluster.network.clear();
+        }
+        assertThat(lost).startsWith(lost.get(0), lost.get(0)).anyMatch(lost.get(0)::isBelow);
+    }
+
+    @Test
     void a_lost_accept_is_sent_again_without_client_traffic() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.elect(1);

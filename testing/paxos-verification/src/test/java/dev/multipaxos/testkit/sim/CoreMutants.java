@@ -310,12 +310,6 @@ final class CoreMutants {
                         "effects.send(from, election.respond(message, acceptor.promised(), learner.chosenUpTo(), lease.bars(from)));",
                         ""),
                 core(
-                        "Campaign",
-                        "CANDIDATE_WAITS_FOR_EVER",
-                        "a candidate neither retransmits a lost prepare nor abandons its ballot",
-                        "case PREPARING -> {",
-                        "case PREPARING -> {\n                if (proposer.isIdle())"),
-                core(
                         "Fetch",
                         "NOBODY_IS_ASKED",
                         "a lagging node never requests the missing slots",
