@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The content of one simulated file: the bytes that a reader sees, the synced bytes, and the places where the disk
@@ -43,9 +42,6 @@ final class FileContent {
     private int marked; // the start of the last synced batch of a journal
     private boolean lied; // whether an fsync failed and left its unwritten pages marked as clean
 
-    /** The result of {@link #onDisk()} until the file changes. The scrubber asks for it at each of its steps. */
-    private @Nullable FileContent onDisk;
-
     /**
      * Creates an empty file.
      *
@@ -60,7 +56,6 @@ final class FileContent {
      * recycled segments, and to the spare file that the storage keeps in case the disk fills up.
      */
     void becomeJournal() {
-        onDisk = null;
         journal = true;
         marked = 0;
     }
@@ -86,14 +81,12 @@ final class FileContent {
 
     /** Writes bytes. If {@code lost} is true, the disk acknowledges the write but does not perform it. */
     void write(int position, byte[] bytes, int sizeAfter, boolean lost) {
-        onDisk = null;
         now = put(now, position, bytes);
         size = sizeAfter;
         unsynced.add(new Write(position, bytes, sizeAfter, lost && !isZero(bytes)));
     }
 
     void sync() {
-        onDisk = null;
         int first = Integer.MAX_VALUE;
         boolean hasData = false;
         for (Write write : unsynced) {
@@ -133,7 +126,6 @@ final class FileContent {
 
     /** Simulates a failed fsync, after which the unwritten pages count as clean. */
     void failSync() {
-        onDisk = null;
         unsynced.clear();
         lied = true;
     }
@@ -165,7 +157,6 @@ final class FileContent {
      * also reflects a random prefix of those writes. Corruption that the page cache was hiding then becomes visible.
      */
     void losePower(SplittableRandom random, int sectorBytes) {
-        onDisk = null;
         if (unsynced.isEmpty() && hidden.isEmpty() && !lied) {
             return;
         }
@@ -210,14 +201,12 @@ final class FileContent {
 
     /** {@return a read-only copy of the file as it would be on disk if all unsynced writes were flushed} */
     FileContent onDisk() {
-        if (onDisk == null) {
-            onDisk = copy();
-            onDisk.sync();
-            onDisk.showHidden(damageableTo());
-            onDisk.now = Arrays.copyOf(onDisk.synced, Math.max(onDisk.synced.length, onDisk.syncedSize));
-            onDisk.size = onDisk.syncedSize;
-        }
-        return onDisk;
+        FileContent disk = copy();
+        disk.sync();
+        disk.showHidden(damageableTo());
+        disk.now = Arrays.copyOf(disk.synced, disk.syncedSize);
+        disk.size = disk.syncedSize;
+        return disk;
     }
 
     private void showHidden(int limit) {
@@ -247,14 +236,12 @@ final class FileContent {
     }
 
     private void change(int position, byte[] bytes) {
-        onDisk = null;
         synced = put(synced, position, bytes);
         now = put(now, position, bytes);
     }
 
     /** Places a misdirected write in this file. The write becomes visible when the page cache is dropped. */
     void hide(int position, byte[] bytes) {
-        onDisk = null;
         hidden.add(new Hidden(position, bytes));
     }
 

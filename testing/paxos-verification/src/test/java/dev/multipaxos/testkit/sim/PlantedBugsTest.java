@@ -1,24 +1,22 @@
 package dev.multipaxos.testkit.sim;
 
-import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
-import java.util.HashMap;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.LongFunction;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.api.TestFactory;
 
 /**
  * Checks that the simulation detects every planted (deliberate) bug. The test replays the seeds that are recorded as
@@ -39,38 +37,29 @@ class PlantedBugsTest {
                 return thread;
             });
 
-    private static final Map<String, CompletableFuture<Optional<String>>> FOUND = new HashMap<>();
-
-    static List<Plant> inCore() {
-        return search(bugs(true));
+    @TestFactory
+    List<DynamicTest> a_bug_in_the_protocol_core_is_caught() {
+        return startSearches(true);
     }
 
-    static List<Plant> outsideCore() {
-        return search(bugs(false));
-    }
-
-    private static List<Plant> bugs(boolean inCore) {
-        return Plants.caught().stream().filter(bug -> bug.isInCore() == inCore).toList();
+    @TestFactory
+    @Tag("extended")
+    List<DynamicTest> a_bug_outside_the_protocol_core_is_caught() {
+        return startSearches(false);
     }
 
     /**
-     * Starts the searches for some bugs, and returns those bugs. The bugs that have their own test run first, because
-     * some of those tests have real timeouts. The simulations follow at a low priority, so that the tests of other
-     * modules get the CPU first.
+     * Starts the searches, and returns a test for the result of each. The bugs that have their own test run first,
+     * because some of those tests have real timeouts. The simulations follow at a low priority, so that the tests of
+     * other modules get the CPU first.
      */
-    private static List<Plant> search(List<Plant> bugs) {
-        bugs.stream().filter(Plant::hasOwnTest).forEach(bug -> submit(bug, Thread.NORM_PRIORITY));
-        bugs.stream().filter(bug -> !bug.hasOwnTest()).forEach(bug -> submit(bug, Thread.MIN_PRIORITY));
-        return bugs;
-    }
-
-    @SuppressWarnings("ThreadPriorityCheck") // The priority affects only the duration of the build.
-    private static void submit(Plant bug, int priority) {
-        Supplier<Optional<String>> search = () -> {
-            Thread.currentThread().setPriority(priority);
-            return found(bug);
-        };
-        FOUND.put(bug.name(), CompletableFuture.supplyAsync(search, SEARCHES));
+    private static List<DynamicTest> startSearches(boolean inCore) {
+        return Plants.caught().stream()
+                .filter(bug -> bug.isInCore() == inCore)
+                .sorted(Comparator.comparing(bug -> !bug.hasOwnTest()))
+                .map(bug ->
+                        dynamicTest(bug.name(), CompletableFuture.runAsync(() -> assertCaught(bug), SEARCHES)::join))
+                .toList();
     }
 
     @AfterAll
@@ -82,49 +71,30 @@ class PlantedBugsTest {
      * Tries the recorded seeds first. They may no longer detect the bug, because any change to the simulator's random
      * choices changes the runs. In that case, the method tries a limited number of other seeds.
      */
-    private static Optional<String> found(Plant bug) {
+    @SuppressWarnings("ThreadPriorityCheck") // The priority affects only the duration of the build.
+    private static void assertCaught(Plant bug) {
+        Thread.currentThread().setPriority(bug.hasOwnTest() ? Thread.NORM_PRIORITY : Thread.MIN_PRIORITY);
         Catch recorded = recorded(bug);
+        long most = Math.max(SEEDS_MIN, 2 * recorded.tried());
         LongFunction<@Nullable String> planted = bug.plant(recorded.events());
         String found = planted.apply(recorded.seeds().get(0));
         if (found == null) {
             found = planted.apply(recorded.seeds().get(1));
         }
-        for (long seed = 1; found == null && seed <= most(recorded); seed++) {
+        for (long seed = 1; found == null && seed <= most; seed++) {
             found = planted.apply(seed);
             if (found != null) {
                 System.out.println("the recorded seeds of " + bug.name() + " are stale, and seed " + seed
-                        + " catches it; run bin/planted-bugs --record");
+                        + " catches it; if such searches make the gate slow, run bin/planted-bugs --record");
             }
         }
-        return Optional.ofNullable(found);
-    }
-
-    private static long most(Catch recorded) {
-        return Math.max(SEEDS_MIN, 2 * recorded.tried());
-    }
-
-    @ParameterizedTest
-    @MethodSource("inCore")
-    void a_bug_in_the_protocol_core_is_caught(Plant bug) {
-        assertCaught(bug);
-    }
-
-    @ParameterizedTest
-    @Tag("extended")
-    @MethodSource("outsideCore")
-    void a_bug_outside_the_protocol_core_is_caught(Plant bug) {
-        assertCaught(bug);
-    }
-
-    private static void assertCaught(Plant bug) {
-        Catch recorded = recorded(bug);
-        assertThat(requireNonNull(FOUND.get(bug.name())).join())
+        assertThat(found)
                 .as(
                         "neither the recorded seeds nor the first %d seeds detect %s (%s). A change to the timing of"
                                 + " messages can cause this. Run bin/planted-bugs --record, which searches much"
                                 + " longer, and commit the file that it updates",
-                        most(recorded), bug, bug.breaks())
-                .isPresent();
+                        most, bug, bug.breaks())
+                .isNotNull();
     }
 
     private static Catch recorded(Plant bug) {
