@@ -228,7 +228,7 @@ final class DamageScenario {
 
     /** Checks the rule, and follows the advice of the members that have stopped. */
     private void expectHealing(String after) throws IOException {
-        for (int attempt = 0; !cluster.heals(); attempt++) {
+        for (int attempt = 0; !cluster.heals(!stateSurvives()); attempt++) {
             cluster.check(!votesSurvive() || !stateSurvives(), "the cluster does not heal by itself after " + after);
             cluster.check(attempt < 3, "the advice does not help after " + after);
             List<DamagedMember> failed = cluster.failed();

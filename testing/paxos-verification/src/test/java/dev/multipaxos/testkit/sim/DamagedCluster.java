@@ -1,5 +1,7 @@
 package dev.multipaxos.testkit.sim;
 
+import static dev.multipaxos.NodeHealth.Reason.GROUPS_REBUILDING;
+import static dev.multipaxos.NodeHealth.Reason.REBUILDING;
 import static java.util.stream.Collectors.joining;
 
 import dev.multipaxos.Member;
@@ -27,6 +29,9 @@ final class DamagedCluster {
     private static final int IDLE_TICKS = 10;
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
+    /** Members that all lack data count as stuck once they have asked each other and campaigned for this long. */
+    private static final long STUCK_TICKS = 20 * Timing.defaults().electionTimeout().dividedBy(TICK);
+
     final List<DamagedMember> members = new ArrayList<>();
     private final DamagedMember.Setup setup;
     private final Map<Integer, Long> acknowledged = new LinkedHashMap<>(); // The slot of each command.
@@ -35,6 +40,7 @@ final class DamagedCluster {
     private int lastNumber;
     private int generation;
     private long ticks;
+    private long lackingSinceTick;
 
     DamagedCluster(DamagedMember.Setup setup) {
         this.setup = setup;
@@ -133,7 +139,7 @@ final class DamagedCluster {
                 .toList();
         return running.size() == members.size()
                 && AutomaticCluster.isWhole(running)
-                && running.stream().noneMatch(process -> process.health().has(NodeHealth.Reason.GROUPS_REBUILDING));
+                && running.stream().noneMatch(process -> process.health().has(GROUPS_REBUILDING));
     }
 
     List<DamagedMember> failed() {
@@ -142,9 +148,23 @@ final class DamagedCluster {
 
     /** {@return whether all members become ready, serve a command, and have all acknowledged commands} */
     boolean heals() {
-        return becomes(this::isWhole)
+        return heals(false);
+    }
+
+    /** Like {@link #heals()}. If the state may exist on no member, the wait also ends once the members are stuck. */
+    boolean heals(boolean mayLackState) {
+        lackingSinceTick = ticks;
+        return becomes(() -> isWhole() || (mayLackState && isStuck()))
+                && isWhole()
                 && members.stream().allMatch(member -> IntStream.range(0, 2).anyMatch(attempt -> write(member)))
                 && becomes(() -> members.stream().allMatch(this::hasAll));
+    }
+
+    private boolean isStuck() {
+        if (!members.stream().allMatch(member -> member.has(REBUILDING) || member.has(GROUPS_REBUILDING))) {
+            lackingSinceTick = ticks;
+        }
+        return ticks - lackingSinceTick >= STUCK_TICKS;
     }
 
     /** Checks that no running member still reports lost files. */

@@ -61,6 +61,7 @@ class DamagedFilesTest {
 
     @Test
     @Tag("extended")
+    @Tag("search")
     void every_case_heals_or_gives_advice_that_works() {
         run(matrix());
     }

@@ -186,7 +186,7 @@ final class MoveScenario {
                     !hasWholeDirectory || !(member.hasFailed() || member.has(NodeHealth.Reason.REBUILDING)),
                     "a member that has repaired itself lacks data");
         }
-        if (cluster.heals()) {
+        if (cluster.heals(!hasWholeDirectory)) {
             return;
         }
         cluster.check(!hasWholeDirectory, "the cluster does not heal by itself");
