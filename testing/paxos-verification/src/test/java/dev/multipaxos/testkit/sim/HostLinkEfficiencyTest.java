@@ -3,6 +3,7 @@ package dev.multipaxos.testkit.sim;
 import static dev.multipaxos.testkit.sim.ResourceCluster.MILLI;
 import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
 
+import dev.multipaxos.core.Parameters;
 import dev.multipaxos.core.Replica;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,7 +78,8 @@ class HostLinkEfficiencyTest {
         EfficiencyTrial.runOnHosts((trial, cluster) -> {
             int commandBytes = trial.draw("commandBytes", 4_000, 10_000);
             long rate = trial.draw("kilobytesPerSecond", 100, 150) * 1_000L;
-            cluster.roundTrip(trial.draw("rttMillis", 30, 150) * MILLI);
+            int rttMillis = trial.draw("rttMillis", 30, 150);
+            cluster.roundTrip(rttMillis * MILLI);
             cluster.start(trial.draw("groups", 20, 24));
             prefer(cluster, group -> 1, 5);
             cluster.limitLinks(rate, trial.draw("queueMillis", 5, 250) * MILLI);
@@ -86,7 +88,14 @@ class HostLinkEfficiencyTest {
             double capacity = (double) rate / commandBytes;
             OpenLoopClient client =
                     new OpenLoopClient(cluster, () -> 1, commandBytes, trial.draw("times", 2, 10) * capacity);
-            cluster.pass(40 * SECOND);
+            cluster.pass(SECOND);
+            // The smallest send window, 64 KiB, fills before any probe has measured the queue. If the link needs longer
+            // than the election timeout for it, the followers of the catalog, the only group that is awake, may elect.
+            long timeoutMillis = Parameters.electionTimeout(
+                    cluster.timing.electionTimeout().toMillis(), cluster.timing.heartbeat().toMillis(), rttMillis);
+            int atOnset = cluster.elections() - elections;
+            trial.atMost("elections in the first second", atOnset, (64 << 10) * 1_000 / rate > timeoutMillis ? 1 : 0);
+            cluster.pass(39 * SECOND);
             long ended = cluster.now();
             client.rate(capacity / 4);
             cluster.pass(16 * SECOND);
@@ -96,7 +105,7 @@ class HostLinkEfficiencyTest {
             trial.atLeast("share of the link", during.successes().count() / 10.0 / capacity, 0.5);
             Calls after = cluster.calls().sentIn(ended + 10 * SECOND, ended + 14 * SECOND);
             trial.atLeast("share of later successes", after.share(Calls.Call::isSuccess), 1);
-            trial.atMost("elections", cluster.elections() - elections, 0);
+            trial.atMost("later elections", cluster.elections() - elections - atOnset, 0);
         });
     }
 

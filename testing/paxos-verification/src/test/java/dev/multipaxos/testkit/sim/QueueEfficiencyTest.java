@@ -32,10 +32,15 @@ class QueueEfficiencyTest {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.isOrdered = true;
             double capacity = start(trial, cluster);
-            checkOverload(trial, cluster, trial.draw("proposer", 1, 3), capacity, COMMAND_BYTES);
+            checkOverload(trial, cluster, trial.draw("proposer", 1, 3), capacity, COMMAND_BYTES, 6);
         });
     }
 
+    /**
+     * The full link makes the leader look distant, so it holds back its proposals to measure the distance ({@code
+     * LinkDrain}). With a remote client that takes up to a second. The pauses come after about 9, 19 and 39 s, so the
+     * measurement must span those intervals, and not only the first pause.
+     */
     @Test
     @Tag("slow")
     void a_full_link_to_the_leader_is_served_at_its_capacity_and_leaves_no_backlog() {
@@ -44,23 +49,23 @@ class QueueEfficiencyTest {
             cluster.roundTrip(trial.draw("rttMillis", 20, 80) * MILLI);
             cluster.limitLinks(bytesPerSecond, 50 * MILLI);
             cluster.start(trial.draw("groups", 1, 1));
-            checkOverload(trial, cluster, cluster.others(cluster.leader()).get(0), bytesPerSecond / 4_000.0, 4_000);
+            checkOverload(trial, cluster, cluster.others(cluster.leader()).get(0), bytesPerSecond / 4_000.0, 4_000, 30);
         });
     }
 
     private static void checkOverload(
-            EfficiencyTrial trial, ResourceCluster cluster, int member, double capacity, int commandBytes) {
+            EfficiencyTrial trial, ResourceCluster cluster, int member, double capacity, int bytes, int seconds) {
         cluster.deadline = Duration.ofSeconds(trial.draw("deadlineSeconds", 3, 3));
         OpenLoopClient client =
-                new OpenLoopClient(cluster, () -> member, commandBytes, trial.draw("times", 2, 10) * capacity);
-        cluster.pass(trial.draw("seconds", 14, 14) * SECOND);
+                new OpenLoopClient(cluster, () -> member, bytes, trial.draw("times", 2, 10) * capacity);
+        cluster.pass(trial.draw("seconds", 8 + seconds, 8 + seconds) * SECOND);
         long ended = cluster.now();
         client.rate(capacity / 2);
         cluster.pass(4 * SECOND);
 
-        Calls during = cluster.calls().endedIn(ended - 6 * SECOND, ended);
+        Calls during = cluster.calls().endedIn(ended - seconds * SECOND, ended);
         Calls failed = during.where(call -> !call.isSuccess());
-        trial.atLeast("share of the capacity", during.successes().count() / 6.0 / capacity, 0.9);
+        trial.atLeast("share of the capacity", during.successes().count() / capacity / seconds, 0.9);
         trial.atLeast("share of Overloaded among failures", failed.share(Calls.Call::isOverloaded), 0.99);
         trial.atMost("p90 of failures in ms", failed.millis(0.9), 1_000);
         Calls after = cluster.calls().sentIn(ended + 2 * SECOND, ended + 3 * SECOND);
