@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit.sim;
 
+import dev.multipaxos.GroupStatus;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.HostStatus;
 import dev.multipaxos.Limits;
@@ -263,8 +264,8 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
 
     boolean allQuiescent() {
         return up().stream()
-                .map(host -> host.runtime().status())
-                .allMatch(status -> status.resting() == status.groups());
+                .allMatch(host -> host.runtime().groups().stream()
+                        .allMatch(group -> group.status().state() == GroupStatus.State.RESTING));
     }
 
     // ---- hosts

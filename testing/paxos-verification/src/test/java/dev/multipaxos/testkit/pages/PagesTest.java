@@ -82,7 +82,9 @@ class PagesTest {
     void every_java_block_in_the_user_documentation_occurs_in_a_source_file() throws IOException {
         List<String> sources = new ArrayList<>();
         for (Path source : Page.files(".java")) {
-            sources.add(flat(Files.readString(source)));
+            // Most blocks come from the tests of the guide and from the examples, so those are searched first.
+            boolean isLikely = Page.ROOT.relativize(source).toString().matches("(?i).*(guide|example).*");
+            sources.add(isLikely ? 0 : sources.size(), flat(Files.readString(source)));
         }
         List<String> unknown = new ArrayList<>();
         for (Page page : pages) {
