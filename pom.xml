@@ -110,10 +110,9 @@
     <slf4j.oldest.version>2.0.4</slf4j.oldest.version>
     <jackson.oldest.version>2.14.1</jackson.oldest.version>
 
-    <!-- Examples, tools and benchmarks -->
+    <!-- Examples and tools -->
     <jackson.version>2.22.4</jackson.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <jmh.version>1.37</jmh.version>
     <picocli.version>4.7.7</picocli.version>
 
     <!-- Tests -->
@@ -285,16 +284,6 @@
         <groupId>org.hdrhistogram</groupId>
         <artifactId>HdrHistogram</artifactId>
         <version>${hdrhistogram.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.openjdk.jmh</groupId>
-        <artifactId>jmh-core</artifactId>
-        <version>${jmh.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.openjdk.jmh</groupId>
-        <artifactId>jmh-generator-annprocess</artifactId>
-        <version>${jmh.version}</version>
       </dependency>
     </dependencies>
   </dependencyManagement>

@@ -5,7 +5,8 @@
 set -eu
 cd "$(dirname "$0")"
 parts='remote embedded failures groups sql ranges links fleet idle'
-previous=../../testing/compatibility/src/test/earlier/21ce35a57
+earlier=testing/compatibility/src/test/earlier
+previous=../../$earlier/$(tail -n 1 ../$earlier/releases.txt)
 
 refuse() {
     echo "publish.sh: $*" >&2
@@ -79,7 +80,7 @@ sql() {
 }
 
 ranges() {
-    run ranges --rounds=1 --warmup=3 --measure=4 --clients=64,1 --onlytransfers paxos-ranges etcd
+    run ranges --rounds=1 --warmup=3 --measure=4 --clients=64,1 paxos-ranges etcd
 }
 
 links() {

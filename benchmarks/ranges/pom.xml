@@ -33,11 +33,6 @@
       <artifactId>peerbench-sql</artifactId>
       <version>${project.version}</version>
     </dependency>
-    <dependency>
-      <groupId>org.apache.ignite</groupId>
-      <artifactId>ignite-core</artifactId>
-      <version>2.18.0</version>
-    </dependency>
     <!-- Only etcd's stubs, over gRPC's shaded Netty: jetcd's own client needs another Netty than we do. -->
     <dependency>
       <groupId>io.etcd</groupId>

@@ -1,7 +1,6 @@
 #!/bin/sh
 # Compares the transfers per second of SQL databases. See README.md.
 #   ./run.sh build
-#   ./run.sh compare [SETTING...] [SYSTEM...]
 #   ./run.sh [--clients=64,1] [--warmup=5] [--measure=10] [--rounds=3] [--results=target/results.txt]
 #            [--workloads=spread] [--together] [--settle=0.3] SYSTEM...
 #   ./run.sh table RESULTS...
@@ -13,14 +12,8 @@ if [ "${1:-}" = build ]; then
     build sql "$@"
     exit
 fi
-if [ "${1:-}" = compare ]; then
-    shift
-    set -- --together --workloads=spread,hot --measure=1.5 --rounds=5 \
-        --results="target/compare-$(date +%Y-%m-%d-%H%M%S).txt" \
-        paxos-sql postgresql paxos-jdbc@embedded paxos-jdbc "$@"
-fi
 require_build
-# Debian installs the servers outside the usual PATH.
-for bin in /usr/sbin /usr/lib/postgresql/*/bin; do PATH=$PATH:$bin; done
+# Debian installs PostgreSQL outside the usual PATH.
+for bin in /usr/lib/postgresql/*/bin; do PATH=$PATH:$bin; done
 exec java -Xms512m -Xmx2g -Dfile.encoding=UTF-8 -Ddisk="$(disk)" ${CLIENT_JVM_FLAGS:-} \
     -cp 'target/classes:target/lib/*' peerbench.BankRunner "$@"

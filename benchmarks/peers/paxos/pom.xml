@@ -30,16 +30,6 @@
       <version>0.1.0-SNAPSHOT</version>
     </dependency>
     <dependency>
-      <groupId>dev.multipaxos</groupId>
-      <artifactId>paxos-sql</artifactId>
-      <version>0.1.0-SNAPSHOT</version>
-    </dependency>
-    <dependency>
-      <groupId>dev.multipaxos</groupId>
-      <artifactId>paxos-ranges</artifactId>
-      <version>0.1.0-SNAPSHOT</version>
-    </dependency>
-    <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-registry-prometheus</artifactId>
       <version>1.18.0</version>
@@ -57,6 +47,5 @@
       <version>2.0.20</version>
       <scope>runtime</scope>
     </dependency>
-    <dependency><groupId>dev.multipaxos</groupId><artifactId>paxos-rocksdb</artifactId><version>0.1.0-SNAPSHOT</version></dependency>
   </dependencies>
 </project>

@@ -12,7 +12,7 @@ interface Groups extends AutoCloseable {
     /**
      * Creates the groups. Each of the three initial processes calls this method once, and the calls run concurrently.
      */
-    default void create() throws Exception {}
+    void create() throws Exception;
 
     /** Reopens the groups after a restart, if the system does not do so itself. */
     default void reopen() throws Exception {}

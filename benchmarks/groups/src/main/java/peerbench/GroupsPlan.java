@@ -12,7 +12,6 @@ record GroupsPlan(List<GroupsSystem> systems, List<String> steps, Options option
 
     private static final List<String> STEPS = List.of("rest", "all", "one", "restart", "kill", "replace");
     private static final List<String> COMPARISON = List.of(
-            "node",
             "host:groups=1",
             "host:groups=100",
             "host:groups=1000",

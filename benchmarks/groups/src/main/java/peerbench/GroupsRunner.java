@@ -10,9 +10,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Measures each system once per round and prints the medians. Exits with status 1 if a benchmark step failed on a
- * Multipaxos system ({@code node} or {@code host}), and with status 2 if the arguments are invalid. A step that fails
- * on JRaft does not affect the exit status.
+ * Measures each system once per round and prints the medians. Exits with status 1 if a step failed on a host, and with
+ * status 2 if the arguments are invalid. A step that fails on JRaft does not affect the exit status.
  */
 public final class GroupsRunner {
     private GroupsRunner() {}
@@ -61,7 +60,7 @@ public final class GroupsRunner {
             GroupsSystem system, GroupsPlan plan, GroupsCluster cluster, int round, Results results) throws Exception {
         GroupsSteps steps = new GroupsSteps(system, plan, cluster);
         List<String> names = Stream.concat(Stream.of("create"), plan.steps().stream())
-                .filter(step -> system.isHost() || !step.equals("replace"))
+                .filter(step -> !system.isJRaft() || !step.equals("replace"))
                 .toList();
         for (String step : names) {
             Map<String, String> row = new LinkedHashMap<>();

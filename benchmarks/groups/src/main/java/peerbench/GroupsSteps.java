@@ -127,7 +127,7 @@ final class GroupsSteps {
             sleep(0.5);
             awake = mean(values(cluster.askAll("awake"), "awake"));
         } while (awake > 0 && now() < until);
-        put(row, "awake", system.isHost() ? awake : Double.NaN);
+        put(row, "awake", system.isJRaft() ? Double.NaN : awake);
     }
 
     /** Puts load on the first {@code groups} groups. */

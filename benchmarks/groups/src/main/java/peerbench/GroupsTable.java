@@ -5,7 +5,6 @@ import static peerbench.MarkdownTable.Column.median;
 import static peerbench.MarkdownTable.Column.spread;
 import static peerbench.MarkdownTable.Column.text;
 import static peerbench.MarkdownTable.Column.worst;
-import static peerbench.MarkdownTable.format;
 
 import java.io.PrintStream;
 import java.util.ArrayList;
@@ -14,10 +13,7 @@ import java.util.List;
 import java.util.Map;
 import peerbench.MarkdownTable.Column;
 
-/**
- * Prints a table for each benchmark step. The table shows each system's medians over the rounds, and compares them with
- * the medians of the baseline, {@code node}, which runs a single group.
- */
+/** Prints a table for each benchmark step. The table shows each system's medians over the rounds. */
 final class GroupsTable {
     static final String GAVE_UP = "gaveup";
 
@@ -54,38 +50,32 @@ final class GroupsTable {
     private void printSteps() {
         Column[] load = {
             spread("commands/s", "ops", "%,.0f"),
-            ratio("ops"),
             median("CPU us/command", "cpuus", "%,.2f"),
-            ratio("cpuus"),
             median("commands/slot", "commandsperslot", "%,.1f"),
             median("CPU us/slot", "cpuusslot", "%,.0f"),
             median("seconds until warm", "warmupseconds", "%,.0f"),
             median("JIT compiler, % of CPU", Warmth.JIT_PERCENT, "%,.0f"),
             median("p99 ms", "p99ms", "%,.1f"),
             median("written bytes/command", "writtenbytes", "%,.0f"),
-            ratio("writtenbytes"),
             DIRECTORY,
             worst("new leaders", "newleaders", "%,.0f")
         };
-        printStep("create", "until every new group has chosen", SECONDS, ratio("seconds"));
+        printStep("create", "until every new group has chosen", SECONDS);
         printStep(
                 "rest",
                 "one idle process",
                 median("heap MiB", "heapmib", "%,.1f"),
-                ratio("heapmib"),
                 median("threads", "threads", "%,.0f"),
                 median("resident MiB", "rssmib", "%,.0f"),
                 median("CPU, % of a core", "idlepercent", "%,.2f"),
-                ratio("idlepercent"),
                 worst("groups awake", "awake", "%,.0f"));
         printStep("all", "load on all groups", load);
         printStep("one", "the same load on one group", load);
-        printStep("restart", "until every group has chosen", SECONDS, ratio("seconds"), DIRECTORY);
+        printStep("restart", "until every group has chosen", SECONDS, DIRECTORY);
         printStep(
                 "kill",
                 "until the last group of the dead leader has chosen",
                 SECONDS,
-                ratio("seconds"),
                 median("groups it led", "groups", "%,.0f"));
         printStep(
                 "replace",
@@ -105,14 +95,5 @@ final class GroupsTable {
             out.printf("%n`%s`: %s%n", step, title);
             MarkdownTable.of(columns, systems).withDashes().print(out);
         }
-    }
-
-    private Column ratio(String key) {
-        return new Column("× node", rounds -> {
-            Rounds node = all.where("step", rounds.text("step")).where("variant", "node");
-            return node.rows().isEmpty()
-                    ? MarkdownTable.MISSING
-                    : format("%,.2f", rounds.median(key) / node.median(key));
-        });
     }
 }

@@ -15,12 +15,11 @@ import java.util.List;
  * map has two key ranges, each range holds half of the accounts and every transfer involves both ranges.
  */
 final class RangesBank implements Bank {
-    final int ranges;
+    private final int ranges;
     private final Path folder;
     private final List<Proc> nodes = new ArrayList<>();
     private Ranges client;
     private Table<Long, Long> balances;
-    private Table<Long, Long> notes;
     private long border;
 
     /**
@@ -44,7 +43,7 @@ final class RangesBank implements Bank {
             List<String> words =
                     new ArrayList<>(List.of(folder.toString(), Integer.toString(id), Boolean.toString(isOnDisk)));
             words.addAll(founders);
-            nodes.add(Server.java(folder, List.of(Maps.HEAP), RangesNode.class, words));
+            nodes.add(Server.java(folder, List.of("-Xms512m", "-Xmx2g"), RangesNode.class, words));
         }
         for (Proc node : nodes) {
             node.answer(60, "start, see " + Server.log(folder));
@@ -53,7 +52,6 @@ final class RangesBank implements Bank {
                 .map(member -> member.substring(member.indexOf('=') + 1))
                 .toArray(String[]::new));
         balances = client.table("accounts", Codec.int64(), Codec.int64());
-        notes = client.table("notes", Codec.int64(), Codec.int64());
         client.transact(tx -> {
             for (long account = 0; account < accounts; account++) {
                 tx.put(balances, account, balance);
@@ -102,30 +100,18 @@ final class RangesBank implements Bank {
         }
     }
 
-    /** Writes a key to a separate table, so that the accounts are not affected. */
-    void put(long key) {
-        notes.put(key, key);
-    }
-
-    long[] view() {
-        return client.view(
-                view -> view.scan(balances).mapToLong(Table.Entry::value).toArray());
-    }
-
     /** Returns one array of balances instead of one per node, because a client cannot choose which replica it reads. */
     @Override
     public List<long[]> balances() {
-        return List.of(view());
+        long[] all = client.view(
+                view -> view.scan(balances).mapToLong(Table.Entry::value).toArray());
+        return List.of(all);
     }
 
     void checkRanges() throws IOException {
         if (client.status().size() != ranges) {
             throw new IOException("there should be " + ranges + " ranges: " + client.status());
         }
-    }
-
-    Ranges client() {
-        return client;
     }
 
     @Override

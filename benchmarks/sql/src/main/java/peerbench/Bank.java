@@ -28,9 +28,6 @@ interface Bank extends AutoCloseable {
     /** Prepares the bank for a step (one measurement), for example by moving leadership to the intended node. */
     default void beforeStep() throws Exception {}
 
-    /** Throws if the step that has just ended did not run in the intended deployment. */
-    default void afterStep() throws Exception {}
-
     /** Waits until each node has executed all acknowledged transfers, and returns the balances on each node. */
     List<long[]> balances() throws Exception;
 

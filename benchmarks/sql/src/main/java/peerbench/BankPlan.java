@@ -15,7 +15,6 @@ record BankPlan(
         List<Integer> clients,
         List<Workload> workloads,
         boolean together,
-        boolean onlyTransfers,
         double warmUpSeconds,
         double warmLimitSeconds,
         double settleSeconds,
@@ -42,7 +41,7 @@ record BankPlan(
     private static final Map<String, String> STEP_DEFAULTS =
             Map.of("workloads", "spread", "together", "false", "settle", "0.3");
     private static final Path DATA = Path.of("target", "data").toAbsolutePath();
-    private static final int MOST_CLIENTS = 90; // PostgreSQL accepts 97 connections, and MariaDB 151.
+    private static final int MOST_CLIENTS = 90; // PostgreSQL accepts 97 connections.
 
     /**
      * Parses the arguments before any process starts. If an argument is invalid, throws an {@link
@@ -52,8 +51,6 @@ record BankPlan(
         Map<String, String> defaults = new HashMap<>(DEFAULTS);
         if (comparison.acceptsStepSettings()) {
             defaults.putAll(STEP_DEFAULTS);
-        } else {
-            defaults.put("onlytransfers", "false");
         }
         Options options = new Options(List.of(words), defaults);
         List<Variant> banks = options.systems.stream().map(Variant::parse).toList();
@@ -70,7 +67,6 @@ record BankPlan(
                         .map(name -> Workload.parse(name.strip()))
                         .toList(),
                 together,
-                options.flag("onlytransfers"),
                 options.seconds("warmup"),
                 options.seconds(Warmth.LIMIT),
                 options.has("settle") ? options.seconds("settle") : 0.5,

@@ -12,7 +12,7 @@ final class Banks implements Comparison {
 
     @Override
     public String names() {
-        return "paxos-sql, paxos-sql@allinone, paxos-jdbc, paxos-jdbc@embedded, galera, postgresql, sqlite";
+        return "paxos-sql, paxos-sql@allinone, paxos-jdbc, postgresql, sqlite";
     }
 
     @Override
@@ -22,8 +22,6 @@ final class Banks implements Comparison {
             case "paxos-sql@allinone" -> new PaxosSqlBank(folder, flag(options, "spread"));
             case "paxos-jdbc" ->
                 new RemoteJdbcBank(folder, options.containsKey("jars") ? Proc.jars(options.remove("jars")) : List.of());
-            case "paxos-jdbc@embedded" -> new EmbeddedJdbcBank(folder);
-            case "galera" -> new GaleraBank(folder, flag(options, "spread"));
             case "postgresql" -> new PostgreSqlBank(folder);
             case "sqlite" -> new SqliteBank(folder, flag(options, "force"));
             default -> null;

@@ -16,10 +16,10 @@ abstract class JdbcBank implements Bank {
 
     private final List<Teller> tellers = new ArrayList<>();
 
-    /** Connects the clients to the nodes round-robin. {@code lock} is the locking clause for {@link Teller}. */
-    final void connect(int clients, List<String> urls, String lock) throws SQLException {
+    /** Connects the clients to a node. {@code lock} is the locking clause for {@link Teller}. */
+    final void connect(int clients, String url, String lock) throws SQLException {
         for (int client = 0; client < clients; client++) {
-            addClient(DriverManager.getConnection(urls.get(client % urls.size())), lock);
+            addClient(DriverManager.getConnection(url), lock);
         }
     }
 

@@ -54,12 +54,12 @@ final class PaxosSqlMember implements AutoCloseable {
         }
     }
 
-    boolean isLeader() {
+    private boolean isLeader() {
         return database.node().status().getRole() == NodeStatus.Role.LEADER;
     }
 
     /** Transfers leadership to this member. Retries while the other members are still starting. */
-    void becomeLeader() throws IOException, InterruptedException {
+    private void becomeLeader() throws IOException, InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(LEADERSHIP_SECONDS);
         Throwable lastFailure = null;
         while (!isLeader()) {

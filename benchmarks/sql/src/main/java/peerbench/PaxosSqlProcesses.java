@@ -25,9 +25,8 @@ final class PaxosSqlProcesses {
         this.classPath = classPath;
     }
 
-    /** Starts each initial member whose id is at least {@code firstId}. */
-    void start(int firstId, String... founders) throws IOException {
-        for (int id = firstId; id <= founders.length; id++) {
+    void start(String... founders) throws IOException {
+        for (int id = 1; id <= founders.length; id++) {
             List<String> words = new ArrayList<>(List.of(folder.toString(), Integer.toString(id)));
             words.addAll(List.of(founders));
             members.add(new Proc(

@@ -22,7 +22,7 @@ final class PaxosSqlServers implements Bank {
     @Override
     public void open(int accounts, long balance, int clients) throws Exception {
         String[] founders = PaxosSqlBank.founders();
-        members.start(1, founders);
+        members.start(founders);
         members.makeFirstLeader();
         members.openAccounts(accounts, balance);
         client = SqlClient.connect(PaxosSqlProcesses.addresses(founders));

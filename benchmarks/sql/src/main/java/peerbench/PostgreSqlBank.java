@@ -40,7 +40,7 @@ final class PostgreSqlBank extends JdbcBank {
         String both = "SELECT count(*) = 2 FROM pg_stat_replication WHERE state = 'streaming'";
         servers.get(0).until("both standbys", () -> ask(0, both).equals("t"));
         Teller.openAccounts(nodes.get(0), accounts, balance);
-        connect(clients, List.of(url(port)), " FOR UPDATE");
+        connect(clients, url(port), " FOR UPDATE");
     }
 
     private void start(String name, int port, String setting) throws Exception {

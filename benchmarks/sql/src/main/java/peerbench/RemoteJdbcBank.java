@@ -41,7 +41,7 @@ final class RemoteJdbcBank extends JdbcBank {
     @Override
     public void open(int accounts, long balance, int clients) throws Exception {
         String[] founders = PaxosSqlBank.founders();
-        members.start(1, founders);
+        members.start(founders);
         members.makeFirstLeader();
         String url = "jdbc:multipaxos://" + String.join(",", PaxosSqlProcesses.addresses(founders));
         Driver driver = driver();

@@ -73,7 +73,7 @@ final class Server {
     }
 
     /** Finds a program on the PATH. */
-    static Path program(String name) throws IOException {
+    private static Path program(String name) throws IOException {
         for (String folder : System.getenv("PATH").split(File.pathSeparator, 0)) {
             Path file = Path.of(folder, name);
             if (Files.isExecutable(file)) {

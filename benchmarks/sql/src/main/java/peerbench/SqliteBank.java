@@ -5,7 +5,6 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.List;
 
 /**
  * Runs SQLite on one file, without network or replication. The result is an upper bound for a database that is built on
@@ -27,6 +26,6 @@ final class SqliteBank extends JdbcBank {
             log.execute("PRAGMA journal_mode=WAL");
         }
         Teller.openAccounts(file, accounts, balance);
-        connect(1, List.of(url), "");
+        connect(1, url, "");
     }
 }

@@ -20,11 +20,6 @@ final class Teller implements AutoCloseable {
         // Lock the rows in id order, so that two transfers between the same accounts cannot deadlock.
         read = connection.prepareStatement("SELECT id, balance FROM account WHERE id IN (?, ?) ORDER BY id" + lock);
         change = connection.prepareStatement("UPDATE account SET balance = balance + ? WHERE id = ?");
-        // Make the server prepare both statements now. Otherwise MariaDB's driver sends the PREPARE with the first
-        // execution, inside a transaction. Galera may have aborted that transaction, and the driver cannot handle the
-        // resulting failure of the PREPARE.
-        read.getParameterMetaData();
-        change.getParameterMetaData();
         connection.setAutoCommit(false);
     }
 
@@ -49,7 +44,6 @@ final class Teller implements AutoCloseable {
         for (int conflicts = 0; ; conflicts++) {
             try {
                 if (conflicts > 0) {
-                    // The rollback is inside the try block because it too can fail if Galera aborts the transaction.
                     connection.rollback();
                 }
                 boolean paid = tryTransfer(from, to, amount);

@@ -49,7 +49,7 @@ final class Transfers {
         return transfers;
     }
 
-    Usage usage() {
+    private Usage usage() {
         return Usage.now(servers.stream());
     }
 

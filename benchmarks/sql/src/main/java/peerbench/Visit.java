@@ -23,7 +23,7 @@ final class Visit {
 
     final Bank bank;
     final BankPlan plan;
-    final Transfers transfers;
+    private final Transfers transfers;
     private final Variant variant;
     private final int round;
     private final Results results;
@@ -59,13 +59,12 @@ final class Visit {
         return Warmth.await(plan.warmLimitSeconds(), () -> {
             bank.beforeStep();
             Transfers.Answers answers = transfers.run(step.workload(), step.clients(), settleSeconds, seconds);
-            bank.afterStep();
             transfers.check();
             return row(suffix, step.clients(), answers);
         });
     }
 
-    Map<String, String> row(String suffix, int clients, Transfers.Answers answers) throws Exception {
+    private Map<String, String> row(String suffix, int clients, Transfers.Answers answers) throws Exception {
         Usage usage = answers.usage;
         double paid = answers.paid.getTotalCount();
         Map<String, String> row = row(suffix, clients);
@@ -86,7 +85,7 @@ final class Visit {
     }
 
     /** Returns a row that identifies the measurement but has no results yet. */
-    Map<String, String> row(String suffix, int clients) throws Exception {
+    private Map<String, String> row(String suffix, int clients) throws Exception {
         Map<String, String> row = new LinkedHashMap<>();
         row.put("variant", variant.text() + suffix);
         row.put("version", bank.version().replace(' ', '_'));

@@ -33,7 +33,7 @@ class BankPlanTest {
 
     @Test
     void systems_that_run_together_have_separate_directories() {
-        BankPlan plan = BankPlan.parse(new Banks(), "--together", "paxos-jdbc", "paxos-jdbc@embedded");
+        BankPlan plan = BankPlan.parse(new Banks(), "--together", "paxos-sql", "paxos-sql@allinone");
 
         assertEquals(2, plan.banks().stream().map(plan::folder).distinct().count());
         assertThrows(

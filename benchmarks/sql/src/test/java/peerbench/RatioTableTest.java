@@ -32,11 +32,11 @@ class RatioTableTest {
 
     @Test
     void the_hot_workload_is_compared_with_the_spread_workload_of_the_same_system() {
-        add("a", "paxos-jdbc@embedded", 64, 1000);
-        add("a", "paxos-jdbc@embedded+hot", 64, 900);
+        add("a", "paxos-sql@allinone", 64, 1000);
+        add("a", "paxos-sql@allinone+hot", 64, 900);
 
         assertEquals(
-                List.of("| paxos-jdbc@embedded+hot / paxos-jdbc@embedded | transfers/s | 64 | 1 | 0.90 (0.90-0.90) |"),
+                List.of("| paxos-sql@allinone+hot / paxos-sql@allinone | transfers/s | 64 | 1 | 0.90 (0.90-0.90) |"),
                 ratios());
     }
 

@@ -79,7 +79,7 @@ final class AotCache {
             AotCache cache = cluster.aotCache();
             Files.deleteIfExists(cache.file);
             cluster.start(60);
-            cluster.loader.ask("load w512 0 " + TRAINING_SECONDS + " -", TRAINING_SECONDS + 60);
+            cluster.loader.ask("load w512 0 " + TRAINING_SECONDS, TRAINING_SECONDS + 60);
             cluster.loader.tell("quit");
             cluster.loader.process.waitFor(60, TimeUnit.SECONDS);
             if (cache.holdsOnlyClasses) {

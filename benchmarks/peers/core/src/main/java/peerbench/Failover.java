@@ -15,12 +15,9 @@ final class Failover extends Measurement {
 
     @Override
     void measure(Variant variant, int round) throws Exception {
-        if (round == 1) {
-            AotCache.train(settings, variant);
-        }
         try (Cluster cluster = settings.cluster(variant)) {
             double freshMillis = cluster.startUntilFirstWrite(60);
-            cluster.loader.ask("load w16 0 3 -", 60);
+            cluster.loader.ask("load w16 0 3", 60);
             Proc leader = cluster.leader(10);
             double seconds = settings.number("window", 20);
             cluster.loader.tell("probe " + seconds);

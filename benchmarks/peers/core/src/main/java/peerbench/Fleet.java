@@ -55,8 +55,8 @@ final class Fleet extends Measurement {
             row.put("clients", Integer.toString(size));
             try {
                 cluster.start(ANSWER_SECONDS);
-                double seconds = step.equals(IDLE) ? 1 : warmUpSeconds(cluster);
-                cluster.loader.ask("load w16 0 " + seconds + " -", seconds + ANSWER_SECONDS);
+                double seconds = step.equals(IDLE) ? 1 : warmUpSeconds();
+                cluster.loader.ask("load w16 0 " + seconds, seconds + ANSWER_SECONDS);
                 part.measure(cluster, row);
             } catch (IOException e) {
                 row.put("aborted", String.valueOf(e.getMessage()).replaceAll("\\s", "_"));

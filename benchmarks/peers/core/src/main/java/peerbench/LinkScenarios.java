@@ -67,14 +67,9 @@ final class LinkScenarios {
         };
     }
 
-    /** Returns the rate of a link. With many groups, all replicas lead, and three links carry the load of one. */
-    private double linkMegabits() {
-        return cluster.env.number("groups", 0) > 0 ? megabits / Env.REPLICAS : megabits;
-    }
-
     /** Starts the cluster on the links of its first scenario, and warms it up. */
     void start(String first, double periodSeconds, double limitSeconds) throws Exception {
-        network.shape(rttMillis(first), linkMegabits());
+        network.shape(rttMillis(first), megabits);
         cluster.start(90);
         load = new LinkLoad(cluster.loader);
         fillLinks(rttMillis(first));
@@ -94,7 +89,7 @@ final class LinkScenarios {
         if (!kind(name).equals("share")) {
             load.end();
         }
-        network.shape(rttMillis, linkMegabits());
+        network.shape(rttMillis, megabits);
         long term = cluster.term();
         long connects = connects();
         switch (kind(name)) {
@@ -224,7 +219,7 @@ final class LinkScenarios {
         String members =
                 Network.host(next(leader)) + "," + Network.host(next(next(leader))) + "," + Network.host(leader);
         String port = Integer.toString(cluster.env.port(0, 0));
-        Proc balancer = network.start(Network.BALANCER, Relay.class, "0.0.0.0", members, "0", port);
+        Proc balancer = network.start(Network.BALANCER, Relay.class, "0.0.0.0", members, port);
         try {
             latencyThrough(Network.BALANCER, row);
         } finally {

@@ -91,7 +91,7 @@ final class Links extends Measurement {
         if (remaining.isEmpty()) {
             return;
         }
-        scenarios.start(remaining.get(0), warmUpSeconds(cluster), warmLimitSeconds());
+        scenarios.start(remaining.get(0), warmUpSeconds(), warmLimitSeconds());
         while (!remaining.isEmpty()) {
             String name = remaining.remove(0);
             Map<String, String> row = row(cluster, name, round);

@@ -19,9 +19,9 @@ abstract class Measurement {
     /** Called after the last round. */
     void finish() throws Exception {}
 
-    /** Returns the length of one period of warm-up, which a variant can extend with {@code warm=SECONDS}. */
-    double warmUpSeconds(Cluster cluster) {
-        return Math.max(settings.number("warmup", 10), cluster.env.number("warm", 0));
+    /** Returns the length of one period of warm-up. */
+    double warmUpSeconds() {
+        return settings.number("warmup", 10);
     }
 
     double warmLimitSeconds() {

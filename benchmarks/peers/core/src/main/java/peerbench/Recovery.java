@@ -16,9 +16,6 @@ final class Recovery extends Measurement {
 
     @Override
     void measure(Variant variant, int round) throws Exception {
-        if (round == 1) {
-            AotCache.train(settings, variant);
-        }
         try (Cluster cluster = settings.cluster(variant)) {
             double freshMillis = cluster.startUntilFirstWrite(60);
             double freshReadBytes = readBytes(cluster);

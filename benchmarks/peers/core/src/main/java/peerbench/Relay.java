@@ -7,41 +7,22 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ByteChannel;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A TCP proxy that simulates network delay between members. It listens on several ports and forwards each connection to
- * the same port number at the members' address. Every byte is delayed by a fixed time, in both directions. Bandwidth is
- * not limited as long as at most {@link #UNDERWAY_BYTES} are in flight. The relay is a separate process, which exits
- * when its standard input is closed.
+ * A TCP load balancer, which forwards each connection to the same port at the next member's address. The relay is a
+ * separate process, which exits when its standard input is closed.
  *
- * <p>Arguments: the address to listen on, the members' address, the delay in microseconds, and the ports. With several
- * members' addresses, separated by commas, the relay is a load balancer that sends each connection to the next address.
+ * <p>Arguments: the address to listen on, the members' addresses, separated by commas, and the port.
  */
 public final class Relay {
-    private static final int UNDERWAY_BYTES = 32 << 20; // Per direction of a connection.
     private static final int CHUNK_BYTES = 256 << 10;
-    private static final long STARTING_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private final String[] members;
-    private final AtomicInteger connections = new AtomicInteger();
-    private final long delayNanos;
-
-    private Relay(String members, long delayNanos) {
-        this.members = members.split(",", 0);
-        this.delayNanos = delayNanos;
-    }
+    private Relay() {}
 
     public static void main(String[] args) throws IOException {
-        Relay relay = new Relay(args[1], TimeUnit.MICROSECONDS.toNanos(Long.parseLong(args[2])));
-        for (int i = 3; i < args.length; i++) {
-            int port = Integer.parseInt(args[i]);
-            ServerSocketChannel server = ServerSocketChannel.open().bind(new InetSocketAddress(args[0], port));
-            begin("port " + port, () -> relay.accept(server, port));
-        }
+        int port = Integer.parseInt(args[2]);
+        ServerSocketChannel server = ServerSocketChannel.open().bind(new InetSocketAddress(args[0], port));
+        begin("accept", () -> accept(server, args[1].split(",", 0), port));
         System.out.println("@listening=true");
         while (System.in.read() >= 0) {
             // Discard the input and wait for its end.
@@ -69,75 +50,33 @@ public final class Relay {
         thread.start();
     }
 
-    private void accept(ServerSocketChannel server, int port) throws IOException {
-        while (true) {
+    private static void accept(ServerSocketChannel server, String[] members, int port) throws IOException {
+        for (int count = 0; ; count++) {
             SocketChannel near = server.accept();
-            begin("connect " + port, () -> {
+            InetSocketAddress member = new InetSocketAddress(members[count % members.length], port);
+            begin("forth", () -> {
                 try (near;
-                        SocketChannel far = connect(port)) {
+                        SocketChannel far = SocketChannel.open(member)) {
                     near.setOption(StandardSocketOptions.TCP_NODELAY, true);
                     far.setOption(StandardSocketOptions.TCP_NODELAY, true);
-                    begin("back " + port, () -> pass(far, near));
+                    begin("back", () -> pass(far, near));
                     pass(near, far);
                 }
             });
         }
     }
 
-    /**
-     * Connects to a member, with retries. Retries are needed because the target member may still be starting, while the
-     * calling member has already connected to the relay and therefore assumes that the target is up.
-     */
-    private SocketChannel connect(int port) throws IOException, InterruptedException {
-        long first = System.nanoTime();
-        while (true) {
-            try {
-                return SocketChannel.open(
-                        new InetSocketAddress(members[connections.getAndIncrement() % members.length], port));
-            } catch (IOException e) {
-                if (System.nanoTime() - first > STARTING_NANOS) {
-                    throw e;
-                }
-                Thread.sleep(20);
-            }
-        }
-    }
-
-    /** Bytes and the time at which to forward them. An empty chunk marks the end of the stream. */
-    private record Chunk(ByteBuffer bytes, long dueNanos) {}
-
     /** Forwards bytes until either connection is closed, and then closes both. */
-    private void pass(ByteChannel from, ByteChannel to) throws IOException, InterruptedException {
-        LinkedBlockingQueue<Chunk> underway = new LinkedBlockingQueue<>();
-        Semaphore room = new Semaphore(UNDERWAY_BYTES);
-        begin("read", () -> read(from, underway, room));
+    private static void pass(ByteChannel from, ByteChannel to) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocateDirect(CHUNK_BYTES);
         try (from;
                 to) {
-            for (Chunk next = underway.take(); next.bytes.hasRemaining(); next = underway.take()) {
-                RunningLoad.waitUntil(next.dueNanos);
-                int size = next.bytes.remaining();
-                while (next.bytes.hasRemaining()) {
-                    to.write(next.bytes);
+            while (from.read(bytes.clear()) >= 0) {
+                bytes.flip();
+                while (bytes.hasRemaining()) {
+                    to.write(bytes);
                 }
-                room.release(size);
             }
-        } finally {
-            room.release(UNDERWAY_BYTES); // Unblock the reader thread.
-        }
-    }
-
-    private void read(ByteChannel from, LinkedBlockingQueue<Chunk> underway, Semaphore room)
-            throws IOException, InterruptedException {
-        ByteBuffer in = ByteBuffer.allocateDirect(CHUNK_BYTES);
-        try {
-            while (from.read(in.clear()) >= 0) {
-                long dueNanos = System.nanoTime() + delayNanos;
-                room.acquire(in.flip().remaining());
-                underway.add(
-                        new Chunk(ByteBuffer.allocate(in.remaining()).put(in).flip(), dueNanos));
-            }
-        } finally {
-            underway.add(new Chunk(ByteBuffer.allocate(0), System.nanoTime() + delayNanos));
         }
     }
 }

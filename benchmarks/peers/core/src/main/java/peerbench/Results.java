@@ -13,12 +13,6 @@ import java.util.stream.Collectors;
 
 /** The results, with one row per measurement. Each row is stored in a file as one line of key=value pairs. */
 final class Results {
-    /**
-     * In a row that was read from a file, this key holds the path of the row's histogram. The histogram file might not
-     * exist.
-     */
-    static final String HISTOGRAM = "histogram";
-
     final List<Map<String, String>> rows = new ArrayList<>();
 
     void read(List<String> files) throws IOException {
@@ -30,9 +24,7 @@ final class Results {
     void read(Path file) throws IOException {
         for (String line : Files.readAllLines(file)) {
             if (!line.isBlank()) {
-                Map<String, String> row = parse(line);
-                row.put(HISTOGRAM, Histograms.file(file, row).toString());
-                rows.add(row);
+                rows.add(parse(line));
             }
         }
     }

@@ -33,7 +33,7 @@ final class RunningLoad {
     private final AtomicLong errors = new AtomicLong();
     private final Thread thread = new Thread(this::submitAll, "load");
     private volatile Throwable lastError;
-    private volatile UnsupportedOperationException unsupported;
+    private volatile boolean unsupported;
     private volatile boolean stopped;
     private long since;
 
@@ -82,13 +82,13 @@ final class RunningLoad {
             try {
                 submit(step.isOpen() ? due : System.nanoTime());
             } catch (UnsupportedOperationException e) {
-                unsupported = e;
+                unsupported = true;
                 return;
             }
         }
     }
 
-    static void waitUntil(long nanos) {
+    private static void waitUntil(long nanos) {
         for (long now = System.nanoTime(); now < nanos; now = System.nanoTime()) {
             LockSupport.parkNanos(nanos - now);
         }
@@ -138,12 +138,13 @@ final class RunningLoad {
         }
     }
 
-    /** Lets the load run for the given time. Throws early if the system does not support this kind of request. */
+    /** Lets the load run for the given time. Returns early if the system does not support this kind of request. */
     void run(double seconds) throws InterruptedException {
         thread.join(Math.max(1, (long) (seconds * 1e3)));
-        if (unsupported != null) {
-            throw unsupported;
-        }
+    }
+
+    boolean isUnsupported() {
+        return unsupported;
     }
 
     /** Returns the statistics since the previous call, or since the load started. Only one thread may call this. */

@@ -2,7 +2,6 @@ package peerbench;
 
 import static peerbench.Results.put;
 
-import java.io.IOException;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
@@ -53,7 +52,7 @@ final class Steps extends Measurement {
         long began = System.nanoTime();
         cluster.start(60);
         for (String step : steps(cluster)) {
-            Map<String, String> warm = warmRow(cluster, step, round, 0, warmUpSeconds(cluster));
+            Map<String, String> warm = warmRow(cluster, step, round, 0, warmUpSeconds());
             if (warm != null && step.equals(steps(cluster)[0])) {
                 Map<String, String> row = row(cluster, "warmup", round);
                 put(row, "ms", (System.nanoTime() - began) / 1e6);
@@ -98,15 +97,11 @@ final class Steps extends Measurement {
         if (cluster.variant.localLoad()) {
             cluster.connect(60); // The leader may have changed.
         }
-        try {
-            return Warmth.await(warmLimitSeconds(), () -> step(cluster, step, round, settle, measure));
-        } catch (IOException e) {
-            if (!String.valueOf(e.getMessage()).contains(UnsupportedOperationException.class.getName())) {
-                throw e;
-            }
+        Map<String, String> row = Warmth.await(warmLimitSeconds(), () -> step(cluster, step, round, settle, measure));
+        if (row == null) {
             System.out.println(cluster.variant.text() + " does not support " + step);
-            return null;
         }
+        return row;
     }
 
     private Map<String, String> step(Cluster cluster, String step, int round, double settle, double measure)
@@ -115,9 +110,10 @@ final class Steps extends Measurement {
         cluster.loader.onNote = note -> s[note.startsWith("#start") ? 0 : 1] =
                 Sample.take(cluster, Double.parseDouble(note.substring(note.indexOf(' '))));
         Map<String, String> row = row(cluster, step, round);
-        row.putAll(cluster.loader.ask(
-                "load " + step + " " + settle + " " + measure + " " + Histograms.file(settings.results, row),
-                settle + measure + 60));
+        row.putAll(cluster.loader.ask("load " + step + " " + settle + " " + measure, settle + measure + 60));
+        if (row.containsKey(Load.UNSUPPORTED)) {
+            return null;
+        }
         double ops = Double.parseDouble(row.get("n"));
         double seconds = (s[1].nanos - s[0].nanos) / 1e9;
         double cpu = s[1].cpu - s[0].cpu;
@@ -159,7 +155,7 @@ final class Steps extends Measurement {
                     c.replicaCpu(),
                     c.replicas.contains(c.loader) ? 0 : c.loader.cpuSeconds(),
                     Warmth.compilerSeconds(c.pids()),
-                    Kernel.machineCpuSeconds() - c.relayCpu(),
+                    Kernel.machineCpuSeconds(),
                     allocated,
                     Kernel.disk(),
                     new ThreadTimes(c.replicas));

@@ -45,39 +45,21 @@ final class Table {
                     rounds -> format("%.2f-%.2f", rounds.min("othercpu"), rounds.max("othercpu"))));
     private static final List<Column> TIMES =
             List.of(STEP, SYSTEM, VERSION, RUNS, spread("ms, median", "ms", "%.0f"), new Column("more", Table::more));
-    private static final List<Column> STARTS = List.of(
-            SYSTEM,
-            VERSION,
-            RUNS,
-            median("first 10 s, ops/s", "first", "%.0f"),
-            median("13 to 17 s", "early", "%.0f"),
-            spread("warm", "warm", "%.0f"),
-            spread("13 to 17 s / warm", "ratio", "%.2f"),
-            spread("next leader / warm", "takeover", "%.2f"));
 
     private Table() {}
 
     static void print(List<Map<String, String>> rows, PrintStream out) {
         Map<String, Rounds> loads = new TreeMap<>();
         Map<String, Rounds> times = new TreeMap<>();
-        Map<String, Rounds> starts = new TreeMap<>();
-        Map<String, Surface> surfaces = new TreeMap<>();
         for (Map<String, String> row : rows) {
-            String step = row.get("step");
-            if (step.equals("sweep")) {
-                surfaces.computeIfAbsent(row.get("variant"), Surface::new).add(row);
-            } else {
-                String key = step + "|" + payload(row) + "|" + row.get("variant");
-                Map<String, Rounds> table = row.containsKey("ops") ? loads : step.equals("cold") ? starts : times;
-                table.computeIfAbsent(key, k -> new Rounds(new ArrayList<>()))
-                        .rows()
-                        .add(row);
-            }
+            String key = row.get("step") + "|" + payload(row) + "|" + row.get("variant");
+            Map<String, Rounds> table = row.containsKey("ops") ? loads : times;
+            table.computeIfAbsent(key, k -> new Rounds(new ArrayList<>()))
+                    .rows()
+                    .add(row);
         }
         MarkdownTable.of(LOADS, loads.values()).withDashes().print(out);
         MarkdownTable.of(TIMES, times.values()).print(out);
-        MarkdownTable.of(STARTS, starts.values()).print(out);
-        surfaces.values().forEach(surface -> surface.print(out));
     }
 
     private static String payload(Map<String, String> row) {
@@ -93,15 +75,6 @@ final class Table {
                         rounds.median("databytes") / 1e6,
                         rounds.median("readbytes") / 1e6,
                         rounds.median("freshms"));
-            case "catchup" ->
-                format(
-                        "away for %s s at %s commands/s; p99 before %.0f us, meanwhile %.0f us, catching up %.0f us; %.0f errors",
-                        rounds.text("away"),
-                        rounds.text("rate"),
-                        rounds.median("p99usbefore"),
-                        rounds.median("p99usaway"),
-                        rounds.median("p99uscatchup"),
-                        rounds.max("errors"));
             case "warmup" ->
                 format(
                         "%.0f s of CPU time, %.0f s of it for JIT compilation",

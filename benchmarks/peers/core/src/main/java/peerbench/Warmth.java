@@ -28,12 +28,12 @@ final class Warmth {
 
     private Warmth() {}
 
-    /** Repeats a measurement until it is warm, and returns the row of that repetition. */
+    /** Repeats a measurement until it is warm, and returns the row of that repetition. A null row ends the wait. */
     static Map<String, String> await(double limitSeconds, Callable<Map<String, String>> measurement) throws Exception {
         long began = System.nanoTime();
         while (true) {
             Map<String, String> row = measurement.call();
-            double percent = Double.parseDouble(row.get(JIT_PERCENT));
+            double percent = row == null ? 0 : Double.parseDouble(row.get(JIT_PERCENT));
             if (percent < JIT_PERCENT_MAX || limitSeconds == 0) {
                 return row;
             } else if (System.nanoTime() - began > limitSeconds * 1e9) {

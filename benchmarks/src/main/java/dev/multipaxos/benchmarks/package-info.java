@@ -1,6 +1,4 @@
-/**
- * JMH microbenchmarks. Run them with {@code java -jar benchmarks/target/benchmarks.jar}. This module is not published.
- */
+/** Programs that measure recovery, starts, held locks and idle members. This module is not published. */
 @NullMarked
 package dev.multipaxos.benchmarks;
 

@@ -4,7 +4,6 @@ import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
-import dev.multipaxos.Limits;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Retention;
@@ -23,7 +22,6 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
@@ -43,7 +41,6 @@ import peerbench.Replica;
  * <li>{@code lan=true} uses {@link Timing#lan}.
  * <li>{@code shared=false} runs the protocol and the connections on separate threads.
  * <li>{@code loop=true} fsyncs the journal on the protocol thread.
- * <li>{@code direct=false} reads and writes the journal through the page cache.
  * <li>{@code lease=true} uses lease reads.
  * <li>{@code proved=true} makes a member trim its log as if it had already verified a snapshot by restoring that
  *     snapshot. The member then keeps no extra log slots as a fallback.
@@ -51,12 +48,9 @@ import peerbench.Replica;
  * <li>{@code read} sets the freshness of reads: {@code quorum}, {@code age} (at most one second old), {@code bookmark}
  *     or {@code local}.
  * <li>{@code replicas=5} sets the number of replicas.
- * <li>{@code store=rocksdb} stores each command in RocksDB, for steps that only write.
  * <li>{@code metrics=true} records Prometheus metrics.
  * <li>{@code codec=own} decodes commands with an application-defined codec instead of a built-in codec. The leader must
  *     run such a codec on another thread.
- * <li>{@code groups=N}, {@code sql=true} and {@code ranges=true} write through a layer above the log, from a remote
- *     client. They ignore the other options.
  * </ul>
  */
 public final class PaxosPeer implements Peer {
@@ -68,7 +62,7 @@ public final class PaxosPeer implements Peer {
         return "0.1.0-SNAPSHOT";
     }
 
-    static String[] members(Env env) {
+    private static String[] members(Env env) {
         String[] members = new String[env.replicas()];
         for (int id = 0; id < members.length; id++) {
             members[id] = (id + 1) + "=" + env.address(id, 0);
@@ -90,26 +84,12 @@ public final class PaxosPeer implements Peer {
 
     @Override
     public Replica start(int id, Env env) {
-        if (env.number("groups", 0) > 0) {
-            return GroupsPeer.start(id, env);
-        }
-        if (env.flag("sql", false)) {
-            return SqlPeer.start(id, env);
-        }
-        return env.flag("ranges", false) ? RangesPeer.start(id, env) : startNode(id, env);
-    }
-
-    private static Replica startNode(int id, Env env) {
         Counter counter = new Counter();
         Freshness freshness = freshness(env);
-        boolean isStored = env.option("store", "heap").equals("rocksdb");
-        StateMachine<Bytes, Long> machine =
-                isStored ? new RocksTable(env.data(id).resolve("store"), () -> ++counter.count) : counter;
-        Path directory = isStored ? env.data(id).resolve("journal") : env.data(id);
-        PaxosNode<Bytes, Long> node = PaxosNode.builder(machine, commands(env), Codec.int64())
+        PaxosNode<Bytes, Long> node = PaxosNode.builder(counter, commands(env), Codec.int64())
                 .member(id + 1, Membership.of(members(env)))
                 .bind(env.listenHost() + ":" + env.port(id, 0))
-                .storage(env.flag("direct", true) ? FileStorage.at(directory) : PageCacheStorage.at(directory))
+                .storage(FileStorage.at(env.data(id)))
                 .transport(transport(id, env))
                 .forceOnLoop(env.flag("loop", false))
                 .timing(timing(env))
@@ -148,12 +128,6 @@ public final class PaxosPeer implements Peer {
                     }
 
                     @Override
-                    public int openMax(int payload) {
-                        Limits limits = Limits.defaults();
-                        return (int) Math.min(limits.pendingCalls(), limits.pendingBytes() / payload);
-                    }
-
-                    @Override
                     public void close() {}
                 };
             }
@@ -167,13 +141,7 @@ public final class PaxosPeer implements Peer {
 
     @Override
     public Client connect(Env env) {
-        if (env.number("groups", 0) > 0) {
-            return GroupsPeer.connect(env);
-        }
-        if (env.flag("sql", false)) {
-            return SqlPeer.connect(env);
-        }
-        return env.flag("ranges", false) ? RangesPeer.connect(env) : connectToNodes(env, true);
+        return connectToNodes(env, true);
     }
 
     @Override
@@ -209,22 +177,6 @@ public final class PaxosPeer implements Peer {
             @Override
             public void read(Done done) {
                 tell(client.read(freshness, Bytes.EMPTY), done);
-            }
-
-            /**
-             * Returns the maximum number of writes in flight. The client has its own limit. In addition, each member
-             * limits the bytes of pending commands, including their headers, and one client may use only a quarter of
-             * those bytes.
-             */
-            @Override
-            public int openMax(int payload) {
-                long waiting = Limits.defaults().pendingBytes() / 4 / (payload + 64);
-                int own = Math.min(CLIENT_CALLS, CLIENT_BYTES / payload);
-                return waiting < Limits.SESSION_WINDOW
-                        ? (int) Math.min(own, waiting)
-                        // The member has room for SESSION_WINDOW commands, and the client never sends more than that at
-                        // a time.
-                        : own;
             }
 
             @Override
@@ -278,7 +230,7 @@ public final class PaxosPeer implements Peer {
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The callback reports the failure.
-    static void tell(CompletableFuture<?> call, Client.Done done) {
+    private static void tell(CompletableFuture<?> call, Client.Done done) {
         call.whenComplete((answer, error) -> done.done(error));
     }
 
