@@ -111,7 +111,7 @@ class UpgradeIT {
      * The test also covers three special cases. The addresses of two initial members use spellings of localhost that
      * the current version normalizes. The journal of one member is corrupted before its upgrade, and that member
      * recovers the lost data from its peers. Snapshots are sent in both directions between the versions. Once all
-     * members are upgraded, only the previous release can open their data.
+     * members are upgraded, only a release with the same feature level can open their data.
      */
     @ParameterizedTest
     @MethodSource("versions")
@@ -133,13 +133,13 @@ class UpgradeIT {
         damage(2);
         cluster.replace(2, today(version));
         assertThat(cluster.log(2)).contains("is damaged");
-        if (!version.equals(Version.previous())) {
+        if (!Version.allowsRollback(version)) {
             cluster.replace(1, earlier(version)); // This works only while member 3 keeps the level down.
             cluster.replace(1, today(version));
         }
         cluster.replace(3, today(version));
         await().atMost(TIMEOUT).until(() -> cluster.log(3).contains("feature level 13; a downgrade"));
-        if (version.equals(Version.previous())) {
+        if (Version.allowsRollback(version)) {
             for (int id = 1; id <= 3; id++) {
                 cluster.replace(id, earlier(version));
             }

@@ -91,6 +91,11 @@ record Version(String name, List<Path> classPath) {
         return Files.exists(jar(name, "rocksdb"));
     }
 
+    /** {@return whether an earlier version supports the current feature level, so a cluster can roll back to it} */
+    static boolean allowsRollback(String name) throws IOException {
+        return earlier().indexOf(name) >= earlier().indexOf("21ce35a57");
+    }
+
     static Path jar(String name, String module) {
         return EARLIER.resolve(name).resolve("paxos-" + module + ".jar");
     }
