@@ -20,13 +20,10 @@ import org.xml.sax.SAXException;
 import org.xml.sax.helpers.DefaultHandler;
 
 /**
- * Prints the tests that exceed the limit of {@code docs/internals/testing.md}, and the time of each module's tests,
- * from the reports of Surefire and Failsafe. A module that a profile adds may still be running, so a file that
- * disappears or is incomplete does not fail the build.
+ * Prints the ten slowest tests and the time of each module's tests, from the reports of Surefire and Failsafe. A module
+ * that a profile adds may still be running, so a file that disappears or is incomplete does not fail the build.
  */
 public final class SlowestTests {
-
-    private static final int LIMIT_SECONDS = 2;
 
     private final Map<String, Double> secondsByTest = new TreeMap<>();
     private final Map<String, Double> secondsByModule = new TreeMap<>();
@@ -58,11 +55,10 @@ public final class SlowestTests {
                 return FileVisitResult.CONTINUE;
             }
         });
-        times.secondsByTest.values().removeIf(seconds -> seconds <= LIMIT_SECONDS);
 
         List<String> lines = new ArrayList<>();
-        lines.add("Tests that took more than " + LIMIT_SECONDS + " s: " + times.secondsByTest.size());
-        ranked(times.secondsByTest).forEach(lines::add);
+        lines.add("The ten slowest tests:");
+        ranked(times.secondsByTest).limit(10).forEach(lines::add);
         lines.add("The time of all tests in each module:");
         ranked(times.secondsByModule).forEach(lines::add);
         return lines;

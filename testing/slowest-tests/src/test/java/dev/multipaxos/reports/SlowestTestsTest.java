@@ -7,6 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -15,13 +17,11 @@ class SlowestTestsTest {
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
     @Test
-    void every_method_above_two_seconds_and_every_module_is_ranked_by_its_total_time(@TempDir Path project)
-            throws IOException {
-        write(project.resolve("a"), START, """
-                <testsuite name='p.ATest' time='4.5'>
-                <testcase classname='p.ATest' name='plain' time='2.5'/>
-                <testcase classname='p.ATest' name='at_the_limit' time='2.0'/>
-                </testsuite>""");
+    void the_ten_slowest_methods_and_all_modules_are_ranked_by_their_time(@TempDir Path project) throws IOException {
+        String quick = IntStream.range(0, 9)
+                .mapToObj(i -> "<testcase classname='p.ATest' name='quick" + i + "' time='0.5'/>")
+                .collect(Collectors.joining());
+        write(project.resolve("a"), START, "<testsuite name='p.ATest' time='4.5'>" + quick + "</testsuite>");
         write(project.resolve("group/b"), START, """
                 <testsuite name='p.BTest' time='3.1'>
                 <testcase classname='p.BTest' name='seeds(long)[1]' time='1.0'/>
@@ -29,13 +29,9 @@ class SlowestTestsTest {
                 </testsuite>""");
 
         assertThat(SlowestTests.report(project, START))
-                .containsExactly(
-                        "Tests that took more than 2 s: 2",
-                        "    3.0 s  BTest#seeds",
-                        "    2.5 s  ATest#plain",
-                        "The time of all tests in each module:",
-                        "    4.5 s  a",
-                        "    3.1 s  group/b");
+                .hasSize(14)
+                .startsWith("The ten slowest tests:", "    3.0 s  BTest#seeds", "    0.5 s  ATest#quick0")
+                .endsWith("The time of all tests in each module:", "    4.5 s  a", "    3.1 s  group/b");
     }
 
     @Test
@@ -54,7 +50,7 @@ class SlowestTestsTest {
         write(project.resolve("b"), START, "<testsuite name='p.BTest' ti");
 
         assertThat(SlowestTests.report(project, START))
-                .containsExactly("Tests that took more than 2 s: 0", "The time of all tests in each module:");
+                .containsExactly("The ten slowest tests:", "The time of all tests in each module:");
     }
 
     private static void write(Path module, Instant written, String report) throws IOException {
