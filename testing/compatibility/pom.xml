@@ -128,14 +128,14 @@
   </dependencies>
 
   <build>
+    <!-- This module has only tests. Without any main output, the compiler and jar plugins warn. -->
+    <resources>
+      <resource>
+        <directory>${project.basedir}</directory>
+        <includes><include>pom.xml</include></includes>
+      </resource>
+    </resources>
     <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <configuration>
-          <skipIfEmpty>true</skipIfEmpty>
-        </configuration>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
