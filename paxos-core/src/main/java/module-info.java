@@ -17,7 +17,7 @@ module dev.multipaxos {
     exports dev.multipaxos.spi;
     exports dev.multipaxos.crypto to
             dev.multipaxos.ranges;
-    exports dev.multipaxos.requests to
+    exports dev.multipaxos.requestids to
             dev.multipaxos.rocksdb,
             dev.multipaxos.testkit;
     exports dev.multipaxos.service to
@@ -26,7 +26,7 @@ module dev.multipaxos {
             dev.multipaxos.sql,
             dev.multipaxos.testkit,
             dev.multipaxos.transport.netty;
-    exports dev.multipaxos.session to
+    exports dev.multipaxos.sender to
             dev.multipaxos.locks,
             dev.multipaxos.testkit,
             dev.multipaxos.transport.netty;

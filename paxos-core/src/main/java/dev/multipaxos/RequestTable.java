@@ -1,8 +1,8 @@
 package dev.multipaxos;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.requests.IdSpans;
-import dev.multipaxos.requests.SpanContext;
+import dev.multipaxos.requestids.IdSpans;
+import dev.multipaxos.requestids.SpanContext;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

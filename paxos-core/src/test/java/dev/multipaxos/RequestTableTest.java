@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.RequestTable.Outcome;
 import dev.multipaxos.RequestTable.State;
-import dev.multipaxos.requests.SpanContext;
+import dev.multipaxos.requestids.SpanContext;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The options that the library's own services give to a call of a remote client.
  *
- * @param isPriority whether the call is one of the {@link dev.multipaxos.session.PriorityCalls}
+ * @param isPriority whether the call is one of the {@link dev.multipaxos.sender.PriorityCalls}
  * @param pin the pin that the response to a query attaches to its connection; null if there is none
  */
 public record CallOptions(boolean isPriority, @Nullable ConnectionPin pin) {

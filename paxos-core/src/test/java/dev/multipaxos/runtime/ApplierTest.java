@@ -33,7 +33,7 @@ import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.SessionTable;
 import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.runtime.snapshot.SnapshotJob;
-import dev.multipaxos.session.ClientSession;
+import dev.multipaxos.sender.ClientSession;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.BootstrapConfig;

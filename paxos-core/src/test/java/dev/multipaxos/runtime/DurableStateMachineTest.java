@@ -26,7 +26,7 @@ import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
-import dev.multipaxos.session.ClientSession;
+import dev.multipaxos.sender.ClientSession;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;

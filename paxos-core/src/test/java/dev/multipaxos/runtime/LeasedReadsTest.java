@@ -44,7 +44,7 @@ import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
-import dev.multipaxos.session.ClientSession;
+import dev.multipaxos.sender.ClientSession;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.Transport;

@@ -30,7 +30,7 @@ import dev.multipaxos.runtime.snapshot.InitialSnapshotState;
 import dev.multipaxos.runtime.snapshot.JournalTrim;
 import dev.multipaxos.runtime.snapshot.SnapshotJob;
 import dev.multipaxos.runtime.snapshot.Snapshots;
-import dev.multipaxos.session.ClientSession;
+import dev.multipaxos.sender.ClientSession;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
 import java.io.InputStream;

@@ -7,7 +7,7 @@ import dev.multipaxos.LocalGroup;
 import dev.multipaxos.RemoteGroup;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.Watch;
-import dev.multipaxos.session.PriorityCalls;
+import dev.multipaxos.sender.PriorityCalls;
 import dev.multipaxos.wire.locks.LockReply;
 import dev.multipaxos.wire.locks.LockRequest;
 import dev.multipaxos.wire.locks.LockRequest.Kind;

@@ -8,7 +8,7 @@ import dev.multipaxos.RequestId;
 import dev.multipaxos.RequestTable.Outcome;
 import dev.multipaxos.RequestTable.State;
 import dev.multipaxos.StateMachine;
-import dev.multipaxos.requests.SpanContext;
+import dev.multipaxos.requestids.SpanContext;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

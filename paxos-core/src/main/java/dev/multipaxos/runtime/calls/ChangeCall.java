@@ -5,7 +5,7 @@ import dev.multipaxos.MembershipChange;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.runtime.loop.RequestBudget;
-import dev.multipaxos.session.PendingChangeLeaders;
+import dev.multipaxos.sender.PendingChangeLeaders;
 import dev.multipaxos.wire.ChangeRequest;
 import dev.multipaxos.wire.ChangeStatus;
 import java.util.Set;

@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.runtime.loop.RequestBudget;
-import dev.multipaxos.session.SessionQueue;
+import dev.multipaxos.sender.SessionQueue;
 import dev.multipaxos.wire.Command;
 import java.util.ArrayDeque;
 import java.util.Deque;

@@ -1,6 +1,6 @@
 package dev.multipaxos.runtime.calls;
 
-import dev.multipaxos.session.FlightWindow;
+import dev.multipaxos.sender.FlightWindow;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

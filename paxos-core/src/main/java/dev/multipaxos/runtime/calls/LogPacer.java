@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.runtime.execution.ApplyProgress;
-import dev.multipaxos.session.FlightWindow;
+import dev.multipaxos.sender.FlightWindow;
 
 /**
  * Limits the work that a leader has proposed but not yet applied ({@code docs/decisions/0081}). A command in the log

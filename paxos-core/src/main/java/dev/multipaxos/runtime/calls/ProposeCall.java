@@ -7,8 +7,8 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.VersionRequirement;
 import dev.multipaxos.runtime.loop.RequestBudget;
-import dev.multipaxos.session.PriorityCalls;
-import dev.multipaxos.session.SessionCall;
+import dev.multipaxos.sender.PriorityCalls;
+import dev.multipaxos.sender.SessionCall;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import org.jspecify.annotations.Nullable;
 

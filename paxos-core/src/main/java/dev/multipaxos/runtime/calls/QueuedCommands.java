@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.session.SessionQueue;
+import dev.multipaxos.sender.SessionQueue;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
 import dev.multipaxos.wire.Commands;

@@ -1,6 +1,6 @@
 package dev.multipaxos.runtime.calls;
 
-import dev.multipaxos.session.FlightWindow;
+import dev.multipaxos.sender.FlightWindow;
 import java.util.ArrayDeque;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;

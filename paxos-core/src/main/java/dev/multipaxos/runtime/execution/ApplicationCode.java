@@ -25,7 +25,7 @@ public final class ApplicationCode {
     private static final List<String> LIBRARY = List.of(
             "dev.multipaxos.core.",
             "dev.multipaxos.runtime.",
-            "dev.multipaxos.session.",
+            "dev.multipaxos.sender.",
             "dev.multipaxos.wire.",
             "dev.multipaxos.storage.",
             "dev.multipaxos.transport.",

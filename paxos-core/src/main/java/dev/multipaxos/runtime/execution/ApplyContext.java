@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.execution;
 
 import dev.multipaxos.StateMachine;
-import dev.multipaxos.requests.SpanContext;
+import dev.multipaxos.requestids.SpanContext;
 import dev.multipaxos.wire.FeatureLevels;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;

@@ -20,7 +20,7 @@ import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.startup.RecoveredState;
 import dev.multipaxos.runtime.store.QueryRunner;
 import dev.multipaxos.runtime.store.StoreLifecycle;
-import dev.multipaxos.session.ClientSession;
+import dev.multipaxos.sender.ClientSession;
 import dev.multipaxos.spi.SnapshotStore;
 import java.util.Objects;
 import java.util.SplittableRandom;

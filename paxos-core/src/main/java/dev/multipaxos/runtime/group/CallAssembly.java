@@ -21,8 +21,8 @@ import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.peer.FeatureGuard;
 import dev.multipaxos.runtime.peer.PeerNetwork;
-import dev.multipaxos.runtime.requests.RequestBridge;
-import dev.multipaxos.runtime.requests.ServiceRequestHandler;
+import dev.multipaxos.runtime.service.RequestBridge;
+import dev.multipaxos.runtime.service.ServiceRequestHandler;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import java.util.function.IntSupplier;
 

@@ -37,7 +37,7 @@ import dev.multipaxos.runtime.peer.BootstrapBarrier;
 import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.PeerNetwork;
-import dev.multipaxos.runtime.requests.RequestBridge;
+import dev.multipaxos.runtime.service.RequestBridge;
 import dev.multipaxos.runtime.snapshot.SnapshotJob;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.runtime.snapshot.TransferJob;

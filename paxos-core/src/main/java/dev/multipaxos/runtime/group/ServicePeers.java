@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.group;
 
 import dev.multipaxos.runtime.peer.PeerNetwork;
-import dev.multipaxos.runtime.requests.ServiceRequestHandler;
+import dev.multipaxos.runtime.service.ServiceRequestHandler;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage;
 

@@ -336,7 +336,9 @@ public final class HostRuntime {
                 () -> loop.stopReason() == null,
                 () -> parts.journal().isDamaged()
                         || parts.catalogNode().assembly().snapshots().repair().isRepairing()
-                        || groups().stream().anyMatch(group -> group.hasSnapshots(own -> own.repair().isRepairing())));
+                        || groups().stream()
+                                .anyMatch(group ->
+                                        group.hasSnapshots(own -> own.repair().isRepairing())));
     }
 
     private synchronized void release() {

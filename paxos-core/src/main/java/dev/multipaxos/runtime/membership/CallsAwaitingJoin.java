@@ -6,7 +6,7 @@ import dev.multipaxos.runtime.calls.CallEvents;
 import dev.multipaxos.runtime.calls.ProposeCall;
 import dev.multipaxos.runtime.calls.ReadCall;
 import dev.multipaxos.runtime.loop.Deadlines;
-import dev.multipaxos.runtime.requests.RequestBridge;
+import dev.multipaxos.runtime.service.RequestBridge;
 import java.util.ArrayDeque;
 
 /** Holds the application's commands and reads until {@link AutomaticJoin#mayServe}. Owned by the event loop. */

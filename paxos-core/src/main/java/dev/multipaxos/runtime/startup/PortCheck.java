@@ -85,12 +85,13 @@ public final class PortCheck {
     /** {@return whether the default of {@link Transport#ask} has called the current {@code Answer.failed}} */
     public static boolean isInDefaultAsk() {
         return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
-                .walk(frames -> frames.anyMatch(frame -> frame.getDeclaringClass() == Transport.class && frame.getMethodName().equals("ask")));
+                .walk(frames -> frames.anyMatch(frame -> frame.getDeclaringClass() == Transport.class
+                        && frame.getMethodName().equals("ask")));
     }
 
     /** {@return the error for an operation that needs optional methods of a storage} */
     public static IOException lacks(DurableStorage storage, String methods, String operation) {
-        return new IOException(storage + " cannot be used for " + operation + ": it must override DurableStorage."
-                + methods);
+        return new IOException(
+                storage + " cannot be used for " + operation + ": it must override DurableStorage." + methods);
     }
 }

@@ -7,7 +7,7 @@ import dev.multipaxos.runtime.calls.ClientOutcomes.ClientLost;
 import dev.multipaxos.runtime.calls.ClientOutcomes.ClientReply;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
-import dev.multipaxos.session.ClientSession;
+import dev.multipaxos.sender.ClientSession;
 import dev.multipaxos.wire.Allocation;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;

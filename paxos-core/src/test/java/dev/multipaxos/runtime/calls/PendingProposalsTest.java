@@ -9,7 +9,7 @@ import dev.multipaxos.runtime.Garbage;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.session.SessionRules;
-import dev.multipaxos.session.ClientSession;
+import dev.multipaxos.sender.ClientSession;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.peer.ControlMessage;

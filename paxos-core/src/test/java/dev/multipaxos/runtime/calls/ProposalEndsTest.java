@@ -10,7 +10,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.session.SessionRules;
-import dev.multipaxos.session.ClientSession;
+import dev.multipaxos.sender.ClientSession;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import java.util.ArrayList;

@@ -6,7 +6,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.session.SessionRules;
-import dev.multipaxos.session.ClientSession;
+import dev.multipaxos.sender.ClientSession;
 import dev.multipaxos.wire.Command;
 import java.util.ArrayList;
 import java.util.List;

@@ -11,7 +11,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.RemoteGroup;
 import dev.multipaxos.Timing;
 import dev.multipaxos.Watch;
-import dev.multipaxos.session.SubmitFrames;
+import dev.multipaxos.sender.SubmitFrames;
 import dev.multipaxos.transport.netty.client.ClientChange;
 import dev.multipaxos.transport.netty.client.ClientThread;
 import dev.multipaxos.transport.netty.client.ListCall;

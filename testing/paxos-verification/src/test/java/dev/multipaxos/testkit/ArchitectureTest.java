@@ -45,7 +45,7 @@ class ArchitectureTest {
     private static final String SPI = "dev.multipaxos.spi";
     private static final String CORE = "dev.multipaxos.core";
     private static final String WIRE = "dev.multipaxos.wire..";
-    private static final String SESSION = "dev.multipaxos.session";
+    private static final String SENDER = "dev.multipaxos.sender";
     private static final String RUNTIME = "dev.multipaxos.runtime";
 
     private static final String STORAGE = "dev.multipaxos.storage..";
@@ -81,7 +81,7 @@ class ArchitectureTest {
                     "journal",
                     "peer",
                     "calls",
-                    "requests",
+                    "service",
                     "snapshot",
                     "environment",
                     "startup",
@@ -174,11 +174,11 @@ class ArchitectureTest {
                 "org.slf4j.Logger");
         classes()
                 .that()
-                .resideInAPackage(SESSION)
+                .resideInAPackage(SENDER)
                 .should()
                 .onlyDependOnClassesThat(JavaClass.Predicates.resideInAnyPackage(BASICS)
                         .or(JavaClass.Predicates.resideInAnyPackage(
-                                SESSION, WIRE, BYTES, ANNOTATIONS, "java.util.concurrent.atomic"))
+                                SENDER, WIRE, BYTES, ANNOTATIONS, "java.util.concurrent.atomic"))
                         .or(named("are exceptions, arithmetic, buffers or logging", helpers)))
                 .check(library);
     }
@@ -270,7 +270,7 @@ class ArchitectureTest {
                 .resideInAPackage(STORAGE)
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage(API, CORE, WIRE, SESSION, RUNTIME + "..", NETTY, TESTKIT, "com.google.protobuf..")
+                .resideInAnyPackage(API, CORE, WIRE, SENDER, RUNTIME + "..", NETTY, TESTKIT, "com.google.protobuf..")
                 .check(library);
     }
 

@@ -128,7 +128,8 @@ final class LeakCheck {
                     field.setAccessible(true);
                     String name = part.getName().substring(OURS.length()) + "." + field.getName();
                     boolean counts = !type.isRecord() && !LeakCheckExclusions.NAMES.contains(name);
-                    places.add(new Place(field, name, counts, AMOUNT.matcher(name).matches()));
+                    places.add(
+                            new Place(field, name, counts, AMOUNT.matcher(name).matches()));
                 }
             }
         }

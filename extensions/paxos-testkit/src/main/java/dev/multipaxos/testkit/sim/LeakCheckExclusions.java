@@ -52,14 +52,13 @@ final class LeakCheckExclusions {
             runtime.feed.PageSize bytes
             runtime.journal.SyncLatency bytes
             runtime.monitoring.HealthLog seenSinceNanos
-            session.KeepAliveSchedule acknowledgedBytes resultBytes seenBytes
-            session.ResponseWindow recentBytes suspectedBytes
-            storage.FileStorage idleCalls
+            sender.KeepAliveSchedule acknowledgedBytes resultBytes seenBytes
+            sender.ResponseWindow recentBytes suspectedBytes
             transport.netty.io.WriteQueue lastTurnBytes
             # known peers and the state that they reported
             core.Configuration sets
             runtime.calls.Forwarder senders
-            runtime.requests.ServiceRequestHandler disconnections
+            runtime.service.ServiceRequestHandler disconnections
             runtime.calls.ClientService publishedMembers
             runtime.journal.JournalMetadata pinned
             runtime.startup.DiscoveryResponder membersSeenNanos

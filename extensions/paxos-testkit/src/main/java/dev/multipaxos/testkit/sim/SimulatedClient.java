@@ -1,13 +1,13 @@
 package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.session.ClientPort;
-import dev.multipaxos.session.CommandLink;
-import dev.multipaxos.session.Delivery;
-import dev.multipaxos.session.RemoteCall;
-import dev.multipaxos.session.ResponseBudget;
-import dev.multipaxos.session.ResponseWindow;
-import dev.multipaxos.session.SubmitFrames;
+import dev.multipaxos.sender.ClientPort;
+import dev.multipaxos.sender.CommandLink;
+import dev.multipaxos.sender.Delivery;
+import dev.multipaxos.sender.RemoteCall;
+import dev.multipaxos.sender.ResponseBudget;
+import dev.multipaxos.sender.ResponseWindow;
+import dev.multipaxos.sender.SubmitFrames;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;

@@ -5,7 +5,7 @@ import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.StateMachine.Context;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.requests.SpanContext;
+import dev.multipaxos.requestids.SpanContext;
 import dev.multipaxos.runtime.store.Resources;
 import java.time.Instant;
 import java.util.ArrayList;

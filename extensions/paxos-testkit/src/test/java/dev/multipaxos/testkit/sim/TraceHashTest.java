@@ -26,8 +26,9 @@ class TraceHashTest {
                 .filter(each -> Swarm.intervalMillis(each) > 0)
                 .findFirst()
                 .orElseThrow();
-        Supplier<Result> run = () ->
-                new Simulation(seed, SimulationConfig.parse(config)).freezing(null).run(events);
+        Supplier<Result> run = () -> new Simulation(seed, SimulationConfig.parse(config))
+                .freezing(null)
+                .run(events);
         Result first = run.get();
 
         Files.writeString(classes.resolve("Other.class"), "other");

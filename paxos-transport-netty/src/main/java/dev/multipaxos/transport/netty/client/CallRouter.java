@@ -1,6 +1,6 @@
 package dev.multipaxos.transport.netty.client;
 
-import dev.multipaxos.session.PriorityCalls;
+import dev.multipaxos.sender.PriorityCalls;
 import dev.multipaxos.util.OneLineLog;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

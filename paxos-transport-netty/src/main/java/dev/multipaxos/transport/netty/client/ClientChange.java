@@ -3,7 +3,7 @@ package dev.multipaxos.transport.netty.client;
 import dev.multipaxos.Members;
 import dev.multipaxos.MembershipChange;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.session.PendingChangeLeaders;
+import dev.multipaxos.sender.PendingChangeLeaders;
 import dev.multipaxos.wire.ChangeRequest;
 import dev.multipaxos.wire.ChangeStatus;
 import dev.multipaxos.wire.client.ClientMessage;

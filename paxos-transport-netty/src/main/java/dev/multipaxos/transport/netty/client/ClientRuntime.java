@@ -1,7 +1,7 @@
 package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.session.ClientPort;
+import dev.multipaxos.sender.ClientPort;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.util.OutOfLine;
 import dev.multipaxos.wire.ErrorCode;

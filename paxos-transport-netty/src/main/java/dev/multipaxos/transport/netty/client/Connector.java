@@ -1,7 +1,7 @@
 package dev.multipaxos.transport.netty.client;
 
-import dev.multipaxos.session.ResponseBudget;
-import dev.multipaxos.session.SubmitFrames;
+import dev.multipaxos.sender.ResponseBudget;
+import dev.multipaxos.sender.SubmitFrames;
 import dev.multipaxos.transport.netty.client.connect.ClientSettings;
 import dev.multipaxos.transport.netty.client.connect.Dialer;
 import dev.multipaxos.transport.netty.io.EventLoops;

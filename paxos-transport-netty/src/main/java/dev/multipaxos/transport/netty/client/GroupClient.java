@@ -2,9 +2,9 @@ package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.Limits;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.session.ClientPort;
-import dev.multipaxos.session.PriorityCalls;
-import dev.multipaxos.session.ResponseWindow;
+import dev.multipaxos.sender.ClientPort;
+import dev.multipaxos.sender.PriorityCalls;
+import dev.multipaxos.sender.ResponseWindow;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 import dev.multipaxos.wire.client.ClientMessage;
 import java.util.List;

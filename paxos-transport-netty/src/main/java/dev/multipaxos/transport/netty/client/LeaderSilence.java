@@ -1,6 +1,6 @@
 package dev.multipaxos.transport.netty.client;
 
-import dev.multipaxos.session.ClientPort;
+import dev.multipaxos.sender.ClientPort;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 import dev.multipaxos.util.Backoff;
 

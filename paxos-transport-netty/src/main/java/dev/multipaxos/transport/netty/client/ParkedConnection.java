@@ -1,7 +1,7 @@
 package dev.multipaxos.transport.netty.client;
 
+import dev.multipaxos.sender.ResponseWindow;
 import dev.multipaxos.service.ConnectionPin;
-import dev.multipaxos.session.ResponseWindow;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 import dev.multipaxos.transport.netty.client.connect.ServerConnection;
 import dev.multipaxos.transport.netty.io.HostPort;

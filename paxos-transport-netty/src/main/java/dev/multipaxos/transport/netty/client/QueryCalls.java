@@ -1,9 +1,9 @@
 package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.sender.ResponseWindow;
+import dev.multipaxos.sender.SubmitFrames;
 import dev.multipaxos.service.ConnectionPin;
-import dev.multipaxos.session.ResponseWindow;
-import dev.multipaxos.session.SubmitFrames;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 import dev.multipaxos.util.Backoff;
 import dev.multipaxos.wire.client.ClientMessage;

@@ -1,7 +1,7 @@
 package dev.multipaxos.transport.netty.client;
 
+import dev.multipaxos.sender.CommandLink;
 import dev.multipaxos.service.ConnectionPin;
-import dev.multipaxos.session.CommandLink;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 import org.jspecify.annotations.Nullable;
 

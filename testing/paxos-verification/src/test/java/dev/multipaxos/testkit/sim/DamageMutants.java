@@ -121,7 +121,7 @@ final class DamageMutants {
                         "a node leads although it cannot store new values",
                         "parts.driver().handle(new Input.MayLead(may));",
                         "parts.driver().handle(new Input.MayLead(true));"),
-                Mutant.session(
+                Mutant.sender(
                                 "SessionSender",
                                 "REFUSED_THOUGH_IT_LEFT",
                                 "when the disk is full, a call is reported as not executed although its command has"

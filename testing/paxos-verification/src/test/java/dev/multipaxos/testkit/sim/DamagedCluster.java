@@ -30,7 +30,8 @@ final class DamagedCluster {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     /** Members that all lack data count as stuck once they have asked each other and campaigned for this long. */
-    private static final long STUCK_TICKS = 20 * Timing.defaults().electionTimeout().dividedBy(TICK);
+    private static final long STUCK_TICKS =
+            20 * Timing.defaults().electionTimeout().dividedBy(TICK);
 
     final List<DamagedMember> members = new ArrayList<>();
     private final DamagedMember.Setup setup;

@@ -41,14 +41,14 @@ final class FlowMutants {
                                 "return (!isLong || longFrames.isAcknowledgedSince(dueNanos)) && shortOnesSettled;",
                                 "return nowNanos - dueNanos >= 0;")
                         .foundBy(LINKS + "a_follower_receives_each_command_about_once"),
-                Mutant.session(
+                Mutant.sender(
                                 "FlightWindow",
                                 "LATENCY_NEVER_EXPIRES",
                                 "a busy leader never learns that the round trip has risen",
                                 "return hasRoom && !isDraining;",
                                 "return hasRoom;")
                         .foundBy(LATENCY + "a_busy_leader_learns_that_the_round_trip_has_risen_and_fallen"),
-                Mutant.session(
+                Mutant.sender(
                                 "FlightWindow",
                                 "QUEUE_COUNTS_AS_LATENCY",
                                 "a window takes its own queue for latency, and enlarges that queue",
@@ -143,7 +143,7 @@ final class FlowMutants {
                                 "refuser.accept(entry);\n        urgent.add(entry);")
                         .foundBy(OVERLOAD
                                 + "a_refused_command_is_never_applied_although_frames_are_lost_and_leaders_change"),
-                Mutant.session(
+                Mutant.sender(
                                 "SessionSender",
                                 "RETRY_IS_OVERLOADED",
                                 "a command fails as overloaded although an earlier copy may be in the log",
@@ -151,7 +151,7 @@ final class FlowMutants {
                                 "if (false) {\n            resend(")
                         .foundBy(OVERLOAD
                                 + "a_refused_command_is_never_applied_although_frames_are_lost_and_leaders_change"),
-                Mutant.session(
+                Mutant.sender(
                                 "ClientPort",
                                 "CLIENT_RETRY_IS_OVERLOADED",
                                 "a client reports a refused retry as overloaded although the first copy is in the log",
@@ -159,7 +159,7 @@ final class FlowMutants {
                                 "sender.fail(call, new PaxosException.Overloaded(LEADER_OVERLOADED));")
                         .foundBy("transport.netty.OverloadedRetryTest."
                                 + "a_command_whose_first_copy_is_in_the_log_outlasts_the_refusal_of_its_retry"),
-                Mutant.session(
+                Mutant.sender(
                                 "OverloadRule",
                                 "BURST_IS_OVERLOAD",
                                 "a caller refuses a burst whose commands would meet their deadlines",

@@ -92,7 +92,9 @@ class HostLinkEfficiencyTest {
             // The smallest send window, 64 KiB, fills before any probe has measured the queue. If the link needs longer
             // than the election timeout for it, the followers of the catalog, the only group that is awake, may elect.
             long timeoutMillis = Parameters.electionTimeout(
-                    cluster.timing.electionTimeout().toMillis(), cluster.timing.heartbeat().toMillis(), rttMillis);
+                    cluster.timing.electionTimeout().toMillis(),
+                    cluster.timing.heartbeat().toMillis(),
+                    rttMillis);
             int atOnset = cluster.elections() - elections;
             trial.atMost("elections in the first second", atOnset, (64 << 10) * 1_000 / rate > timeoutMillis ? 1 : 0);
             cluster.pass(39 * SECOND);

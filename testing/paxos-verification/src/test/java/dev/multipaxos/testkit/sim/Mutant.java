@@ -41,9 +41,9 @@ record Mutant(String name, String breaks, String file, String original, String r
         return in("paxos-core/src/main/java/dev/multipaxos/runtime/", type, name, breaks, original, replacement);
     }
 
-    /** Creates a bug in {@code dev.multipaxos.session}. */
-    static Mutant session(String type, String name, String breaks, String original, String replacement) {
-        return in("paxos-core/src/main/java/dev/multipaxos/session/", type, name, breaks, original, replacement);
+    /** Creates a bug in {@code dev.multipaxos.sender}. */
+    static Mutant sender(String type, String name, String breaks, String original, String replacement) {
+        return in("paxos-core/src/main/java/dev/multipaxos/sender/", type, name, breaks, original, replacement);
     }
 
     /** Creates a bug in {@code dev.multipaxos.wire}. */

@@ -19,14 +19,14 @@ final class NettyMutants {
 
     static List<Mutant> all() {
         return List.of(
-                Mutant.session(
+                Mutant.sender(
                                 "Delivery",
                                 "LOST_CALL_COUNTS_AS_REFUSED",
                                 "a client forgets that it has sent a command when it loses its connection",
                                 "void onLost() {",
                                 "void onLost() { submissions--;")
                         .foundBy(FAULTY_NETWORK),
-                Mutant.session(
+                Mutant.sender(
                                 "ClientPort",
                                 "RESENT_UNDER_ANOTHER_NUMBER",
                                 "a client resends a command with a new sequence number after it loses its connection",
@@ -39,7 +39,7 @@ final class NettyMutants {
                                 });
                                 """)
                         .foundBy(FAULTY_NETWORK),
-                Mutant.session(
+                Mutant.sender(
                                 "ClientPort",
                                 "SENT_ONCE_IS_NEVER_SENT",
                                 "a command that was sent once is reported as not executed when it times out",

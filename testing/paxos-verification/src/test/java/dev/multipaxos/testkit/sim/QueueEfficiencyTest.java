@@ -56,8 +56,7 @@ class QueueEfficiencyTest {
     private static void checkOverload(
             EfficiencyTrial trial, ResourceCluster cluster, int member, double capacity, int bytes, int seconds) {
         cluster.deadline = Duration.ofSeconds(trial.draw("deadlineSeconds", 3, 3));
-        OpenLoopClient client =
-                new OpenLoopClient(cluster, () -> member, bytes, trial.draw("times", 2, 10) * capacity);
+        OpenLoopClient client = new OpenLoopClient(cluster, () -> member, bytes, trial.draw("times", 2, 10) * capacity);
         cluster.pass(trial.draw("seconds", 8 + seconds, 8 + seconds) * SECOND);
         long ended = cluster.now();
         client.rate(capacity / 2);

@@ -1,7 +1,7 @@
 package dev.multipaxos.testkit.sim;
 
 import static dev.multipaxos.testkit.sim.Mutant.runtime;
-import static dev.multipaxos.testkit.sim.Mutant.session;
+import static dev.multipaxos.testkit.sim.Mutant.sender;
 
 import java.util.List;
 
@@ -9,7 +9,7 @@ import java.util.List;
 final class RuntimeMutants {
 
     /** This bug is in the one method by which both members and clients classify a failed command. */
-    static final Mutant SUBMITTED_ONCE_IS_NOT_APPLIED = session(
+    static final Mutant SUBMITTED_ONCE_IS_NOT_APPLIED = sender(
             "SessionCall",
             "SUBMITTED_ONCE_IS_NOT_APPLIED",
             "a member or client reports a command as not executed although one copy has reached a leader",
@@ -156,7 +156,7 @@ final class RuntimeMutants {
     /** Bugs that give a caller a wrong response or no response. */
     static List<Mutant> calls() {
         return List.of(
-                session(
+                sender(
                         "SessionSender",
                         "RETRIED_UNDER_A_NEW_NUMBER",
                         "a retried command gets a new sequence number, so it can be executed twice",
@@ -169,7 +169,7 @@ final class RuntimeMutants {
                         long floor = Math.min(\
                         """),
                 SUBMITTED_ONCE_IS_NOT_APPLIED,
-                session(
+                sender(
                         "ClientSession",
                         "ANSWER_TO_ANOTHER_CALL",
                         "a call receives another command's result, because sequence numbers are not compared",
@@ -239,7 +239,7 @@ final class RuntimeMutants {
                         "a read runs before the state machine has executed the log up to the read index",
                         "apply.read(Math.max(slot, read.terms().afterSlot()), read, mayRespond);",
                         "apply.read(0, read, mayRespond);"),
-                session(
+                sender(
                         "SessionSender",
                         "DEADLINE_FORGOTTEN",
                         "the check for expired calls is not rescheduled, so the remaining calls can miss their"

@@ -3,7 +3,7 @@ package dev.multipaxos.testkit.sim;
 import static dev.multipaxos.testkit.sim.ResourceCluster.MILLI;
 import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
 
-import dev.multipaxos.session.PriorityCalls;
+import dev.multipaxos.sender.PriorityCalls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.multipaxos.transport.netty.client.routing;
 
-import dev.multipaxos.session.ClientPort;
+import dev.multipaxos.sender.ClientPort;
 import dev.multipaxos.transport.netty.client.ClientCall;
 import dev.multipaxos.transport.netty.client.ClientRuntime;
 import dev.multipaxos.transport.netty.client.Connector;

@@ -1,5 +1,0 @@
-/** The expiry of request ids, which all request tables share. This package is internal to the library. */
-@NullMarked
-package dev.multipaxos.requests;
-
-import org.jspecify.annotations.NullMarked;
