@@ -418,10 +418,13 @@ final class Election {
         heard &= ~(1L << memberIndex);
     }
 
-    /** Shortens the running timers to the current T, which has changed with the response time. */
-    void onResponseTime() {
+    /** Changes T with the response time. A leader's timer moves with T, and the other timers only shorten to it. */
+    void onResponseTime(int responseTicks) {
+        int elapsedTicks = electionTicks() - countdown;
+        members.setResponseTicks(responseTicks);
         leaderTimeoutTicks = Math.min(leaderTimeoutTicks, electionTicks());
-        countdown = Math.min(countdown, phase == Phase.LEADING ? electionTicks() : timeout());
+        countdown =
+                phase == Phase.LEADING ? Math.max(0, electionTicks() - elapsedTicks) : Math.min(countdown, timeout());
         fetching = Math.min(fetching, linkTicks());
         supportTicks = Math.min(supportTicks, linkTicks());
     }

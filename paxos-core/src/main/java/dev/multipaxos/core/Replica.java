@@ -255,8 +255,7 @@ public final class Replica {
         } else if (input instanceof Input.Met met) {
             members.meet(met.node(), met.storage());
         } else if (input instanceof Input.ResponseTime time) {
-            members.setResponseTicks(time.ticks());
-            election.onResponseTime();
+            election.onResponseTime(time.ticks());
         } else if (input instanceof Input.Read read) {
             onRead(read.token(), effects);
         } else if (input instanceof Input.QuorumRead read) {

@@ -422,6 +422,20 @@ class ReplicaTest {
     }
 
     @Test
+    void a_leader_that_waits_for_its_quorum_waits_longer_once_the_response_time_has_risen() {
+        Cluster cluster = Cluster.of(1, 2, 3);
+        cluster.elect(1);
+        cluster.settle();
+        int responseTicks = cluster.parameters.electionTicks();
+        cluster.step(1, new Input.ResponseTime(responseTicks));
+        int ticks = 0;
+        for (; cluster.replica(1).isLeader(); ticks++) {
+            cluster.tick(1);
+        }
+        assertThat(ticks).isEqualTo(cluster.parameters.electionTicks(responseTicks));
+    }
+
+    @Test
     void a_read_waits_for_a_quorum_that_knows_no_higher_ballot() {
         Cluster cluster = Cluster.of(1, 2, 3);
         cluster.elect(1);
