@@ -68,7 +68,7 @@ final class Proposer {
     private @Nullable Recovery recovery;
     private long slotIn;
     private long resendBelow;
-    private long bytesInFlight; // The payload of the slots that are pending at this ballot.
+    private long inFlightBytes; // The payload of the slots that are pending at this ballot.
     private long announcedUpTo; // The highest watermark sent to all members at this ballot.
     private long invited; // The member indexes of the nodes that are to become members.
     // The ballot that the previous leader gave up when it transferred leadership to this node.
@@ -108,7 +108,7 @@ final class Proposer {
         slotIn = learner.chosenUpTo() + 1;
         resendBelow = slotIn;
         announcedUpTo = 0;
-        bytesInFlight = 0;
+        inFlightBytes = 0;
         requestPromises(effects);
     }
 
@@ -164,7 +164,7 @@ final class Proposer {
         slotIn = 0;
         resendBelow = 0;
         announcedUpTo = 0;
-        bytesInFlight = 0;
+        inFlightBytes = 0;
     }
 
     /**
@@ -277,7 +277,7 @@ final class Proposer {
         if (closed || !isElected() || !mayPropose(slotIn) || log.bytes() > parameters.memoryBytesMax()) {
             return 0;
         }
-        if (bytesInFlight >= Math.min(parameters.inFlightBytesMax(), IN_FLIGHT_BYTES_MAX)) {
+        if (inFlightBytes >= Math.min(parameters.inFlightBytesMax(), IN_FLIGHT_BYTES_MAX)) {
             return 0;
         }
         long last = Math.min(learner.chosenUpTo() + parameters.alpha(), log.end());
@@ -332,7 +332,7 @@ final class Proposer {
 
     private void propose(long slot, Value value, Effects effects) {
         votes[at(slot)] = 0;
-        bytesInFlight += value.bytes();
+        inFlightBytes += value.bytes();
         Accept accept = new Accept(ballot, slot, value, learner.chosenUpTo());
         for (long left = audience(); left != 0; left &= left - 1) {
             sendTo(members.node(Long.numberOfTrailingZeros(left)), accept, effects);
@@ -359,7 +359,7 @@ final class Proposer {
                 votes[at(slot)] |= bit;
                 if (members.of(slot).isPhase2Quorum(votes[at(slot)])) {
                     log.choose(slot);
-                    bytesInFlight -= log.value(slot).bytes();
+                    inFlightBytes -= log.value(slot).bytes();
                 }
             }
         });
@@ -402,10 +402,10 @@ final class Proposer {
      * itself, that slots are chosen.
      */
     void recountBytesInFlight() {
-        bytesInFlight = 0;
+        inFlightBytes = 0;
         for (long slot = learner.chosenUpTo() + 1; slot < slotIn && slot <= log.top(); slot++) {
             if (log.isVotedAt(slot, ballot) && !log.isChosen(slot)) {
-                bytesInFlight += log.value(slot).bytes();
+                inFlightBytes += log.value(slot).bytes();
             }
         }
     }
@@ -416,7 +416,7 @@ final class Proposer {
      * the next proposal, or once the data in flight is chosen. One of those two events happens within a round trip.
      */
     boolean takeUnannouncedWatermark() {
-        if (bytesInFlight >= BUSY_BYTES) {
+        if (inFlightBytes >= BUSY_BYTES) {
             return false;
         }
         boolean unsaid = announcedUpTo < learner.chosenUpTo();

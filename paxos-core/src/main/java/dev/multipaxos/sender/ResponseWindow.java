@@ -45,7 +45,7 @@ public final class ResponseWindow {
     private final LongConsumer sender;
     private long limit;
     private long peak; // the largest number of calls that were outstanding together
-    private int pendingCount;
+    private int pendingCalls;
     private int inFlight;
     // Incremented when the window stops counting stalled calls. Only calls of the current generation count as in
     // flight.
@@ -108,12 +108,12 @@ public final class ResponseWindow {
     }
 
     public boolean awaitsResponse() {
-        return pendingCount > 0;
+        return pendingCalls > 0;
     }
 
     /** Counts a call that was sent, and returns the argument for {@link #leave}. */
     int enter() {
-        pendingCount++;
+        pendingCalls++;
         if (inFlight++ == 0) {
             hasProgressed = true;
             seenLostConnections = budget.lostConnections();
@@ -124,7 +124,7 @@ public final class ResponseWindow {
 
     /** Stops counting a call that is no longer in flight. */
     void leave(int sentInGeneration) {
-        pendingCount--;
+        pendingCalls--;
         if (seenLostConnections != budget.lostConnections()) {
             // The responses may have been so large that the server disconnected before the first one was complete.
             seenLostConnections = budget.lostConnections();

@@ -60,7 +60,7 @@ final class CommandQueue {
     private long searchedNanos; // when the backlog was last searched for late commands
     private double byteNanos;
     private long bytes;
-    private int count;
+    private int calls;
 
     /**
      * Creates an empty queue.
@@ -78,11 +78,11 @@ final class CommandQueue {
     void add(QueuedCommands entry) {
         (entry.isPriority() || entry.isSkip() ? urgent : arrivals).add(entry);
         bytes += entry.bytes();
-        count += entry.count();
+        calls += entry.count();
     }
 
     boolean isEmpty() {
-        return count == 0;
+        return calls == 0;
     }
 
     long bytes() {
@@ -90,7 +90,7 @@ final class CommandQueue {
     }
 
     int count() {
-        return count;
+        return calls;
     }
 
     /** Queues the commands that were added. {@code linkByteNanos} is the time that the next stage needs for a byte. */
@@ -220,12 +220,12 @@ final class CommandQueue {
 
     private QueuedCommands uncount(QueuedCommands entry) {
         bytes -= entry.bytes();
-        count -= entry.count();
+        calls -= entry.count();
         return entry;
     }
 
     private void endBacklogIfEmpty() {
-        if (hasBacklog && count == 0) {
+        if (hasBacklog && calls == 0) {
             hasBacklog = false;
             shares.clear();
             turns.clear();

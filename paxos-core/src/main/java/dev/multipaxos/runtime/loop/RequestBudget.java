@@ -14,7 +14,7 @@ public sealed class RequestBudget permits GroupBudget {
     // Field updaters avoid separate atomic objects. That saves cache misses on a host, which has a budget for each of
     // its many groups.
     private static final AtomicIntegerFieldUpdater<RequestBudget> COUNT =
-            AtomicIntegerFieldUpdater.newUpdater(RequestBudget.class, "count");
+            AtomicIntegerFieldUpdater.newUpdater(RequestBudget.class, "pendingCalls");
     private static final AtomicLongFieldUpdater<RequestBudget> BYTES =
             AtomicLongFieldUpdater.newUpdater(RequestBudget.class, "bytes");
 
@@ -33,7 +33,7 @@ public sealed class RequestBudget permits GroupBudget {
 
     /** The part of the budget that one remote sender holds. Owned by the event loop. */
     public final class Account {
-        private int heldCount;
+        private int heldCalls;
         private long heldBytes;
 
         /** Acquires capacity for commands, or returns false. A refusal is not counted, because a sender may retry. */
@@ -51,7 +51,7 @@ public sealed class RequestBudget permits GroupBudget {
         }
 
         private void hold(int calls, long size) {
-            heldCount += calls;
+            heldCalls += calls;
             heldBytes += size;
             addRemote(calls, size);
         }
@@ -63,10 +63,10 @@ public sealed class RequestBudget permits GroupBudget {
 
     private final int countMax;
     private final long bytesMax;
-    private volatile int count;
+    private volatile int pendingCalls;
     private volatile long bytes;
     // The part that the accounts hold.
-    private volatile int remoteCount;
+    private volatile int remoteCalls;
     private volatile long remoteBytes;
     private volatile long refusals;
     private volatile long rejected;
@@ -121,8 +121,8 @@ public sealed class RequestBudget permits GroupBudget {
     /** Acquires capacity for a remote sender, or for this node if {@code sender} is null. */
     boolean acquire(int calls, long size, boolean usesReserve, @Nullable Account sender) {
         long total = COUNT.addAndGet(this, calls);
-        long own = sender == null ? total - remoteCount : sender.heldCount + calls;
-        if (!fits(total, countMax, own, remoteCount, usesReserve ? RESERVED_CALLS : 0)) {
+        long own = sender == null ? total - remoteCalls : sender.heldCalls + calls;
+        if (!fits(total, countMax, own, remoteCalls, usesReserve ? RESERVED_CALLS : 0)) {
             COUNT.addAndGet(this, -calls);
             return false;
         }
@@ -143,14 +143,14 @@ public sealed class RequestBudget permits GroupBudget {
     }
 
     synchronized void addRemote(int calls, long size) {
-        remoteCount += calls;
+        remoteCalls += calls;
         remoteBytes += size;
     }
 
     /** Releases everything, including the capacity that accounts hold. */
     final void leaveAll() {
-        addRemote(-remoteCount, -remoteBytes);
-        leave(count, bytes);
+        addRemote(-remoteCalls, -remoteBytes);
+        leave(pendingCalls, bytes);
     }
 
     /** Releases acquired capacity. */
@@ -160,7 +160,7 @@ public sealed class RequestBudget permits GroupBudget {
     }
 
     public int count() {
-        return count;
+        return pendingCalls;
     }
 
     public long bytes() {
@@ -169,6 +169,6 @@ public sealed class RequestBudget permits GroupBudget {
 
     @Override
     public String toString() {
-        return count + " of " + countMax + " calls and " + bytes + " of " + bytesMax + " bytes are pending";
+        return pendingCalls + " of " + countMax + " calls and " + bytes + " of " + bytesMax + " bytes are pending";
     }
 }

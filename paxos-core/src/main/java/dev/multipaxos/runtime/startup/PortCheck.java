@@ -71,7 +71,7 @@ public final class PortCheck {
                 .getClass()
                 .getMethod("ask", String.class, Bytes.class, Bytes.class, Transport.Answer.class)
                 .getDeclaringClass();
-        return owner == ForwardingTransport.class || owner == LoopbackSpellings.class
+        return (owner == ForwardingTransport.class || owner == LoopbackSpellings.class)
                 ? lacksAsk((Transport) field(ForwardingTransport.class, "delegate", transport))
                 : owner == Transport.class;
     }
@@ -85,8 +85,8 @@ public final class PortCheck {
     /** {@return whether the default of {@link Transport#ask} has called the current {@code Answer.failed}} */
     public static boolean isInDefaultAsk() {
         return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
-                .walk(frames -> frames.anyMatch(frame -> frame.getDeclaringClass() == Transport.class
-                        && frame.getMethodName().equals("ask")));
+                .walk(frames -> frames.filter(frame -> frame.getDeclaringClass() == Transport.class)
+                        .anyMatch(frame -> frame.getMethodName().equals("ask")));
     }
 
     /** {@return the error for an operation that needs optional methods of a storage} */

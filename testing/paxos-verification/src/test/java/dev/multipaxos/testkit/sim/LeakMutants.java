@@ -131,8 +131,8 @@ final class LeakMutants {
                         "Proposer",
                         "BYTES_IN_FLIGHT_CREEP",
                         "when a slot is chosen, the leader's count of bytes in flight stays one byte too high",
-                        "bytesInFlight -= log.value(slot).bytes();",
-                        "bytesInFlight -= log.value(slot).bytes() - 1;"),
+                        "inFlightBytes -= log.value(slot).bytes();",
+                        "inFlightBytes -= log.value(slot).bytes() - 1;"),
                 runtime(
                                 "snapshot/SnapshotSender",
                                 "RECEIVER_NEVER_GIVEN_UP",

@@ -38,8 +38,8 @@ final class MemberMutants {
                                 "Proposer",
                                 "CONFIGURATION_WHEN_ACCEPTED",
                                 "a leader applies a membership change as soon as it has proposed it",
-                                "bytesInFlight += value.bytes();",
-                                "bytesInFlight += value.bytes();\n        members.read(slot, value);")
+                                "inFlightBytes += value.bytes();",
+                                "inFlightBytes += value.bytes();\n        members.read(slot, value);")
                         .foundBy("core.DecidersTest.a_change_that_is_not_chosen_has_no_effect"),
                 core(
                                 "Proposer",
