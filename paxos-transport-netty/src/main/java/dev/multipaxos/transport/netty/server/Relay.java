@@ -6,6 +6,7 @@ import dev.multipaxos.transport.netty.io.Frame;
 import dev.multipaxos.transport.netty.io.FrameException;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.tls.CertificateNames;
+import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.wire.WireException;
@@ -102,7 +103,7 @@ final class Relay {
         EventLoop loop = toClient.channel().eventLoop();
         shared.loops().connect(loop, resolved, shared.options().handshakeDeadline(), initializer, cause -> {
             if (!isAbandoned()) {
-                resolveAndConnect(String.valueOf(cause.getMessage()));
+                resolveAndConnect(FileErrors.explain(cause));
             }
         });
     }

@@ -10,6 +10,7 @@ import dev.multipaxos.transport.netty.io.HandshakeIdentity;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.tls.CertificateNames;
 import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.HelloCodec;
@@ -163,7 +164,7 @@ public final class RequestLink implements Link {
         };
         shared.loops().connect(loop, address, shared.options().handshakeDeadline(), initializer, cause -> {
             if (!ended) {
-                resolveAndConnect(attempt + 1, String.valueOf(cause.getMessage()));
+                resolveAndConnect(attempt + 1, FileErrors.explain(cause));
             }
         });
     }

@@ -2,6 +2,7 @@ package dev.multipaxos.transport.netty.client.connect;
 
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.peer.Hello;
@@ -85,7 +86,7 @@ public final class ConnectionAttempt implements ServerConnection.Listener {
                     made.installOutbound(channel, usesTls ? dialer.settings().certificates() : null);
                 },
                 cause -> {
-                    error = String.valueOf(cause.getMessage());
+                    error = FileErrors.explain(cause);
                     fail();
                 });
     }
