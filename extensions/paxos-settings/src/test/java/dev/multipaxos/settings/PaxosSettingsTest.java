@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -95,6 +96,9 @@ class PaxosSettingsTest {
                         .start()) {
             assertThat(client.propose(3L, Duration.ofMinutes(2)).join()).isEqualTo(3);
             int id = node.assignedId().join();
+            // A bootstrap does not count a single zone.
+            node.members().withZones(true).change(Set.of(), Set.of()).future().join();
+            await(() -> !node.status().membership().zones().isEmpty());
             assertThat(node.status().membership().zones()).containsEntry(id, "east");
         }
     }
