@@ -3,6 +3,7 @@ package dev.multipaxos.rocksdb;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.util.Directories;
 import dev.multipaxos.util.DirectoryLock;
+import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Comparator;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -30,13 +32,13 @@ final class CurrentFile {
                 : -1;
     }
 
-    /** {@return the name of the current manifest; empty if it cannot be read} */
-    static String read(Path database) {
+    /** {@return the name of the current manifest; empty if the file is at fault, and null if the process is} */
+    static @Nullable String read(Path database) {
         try {
             return Files.readString(database.resolve(NAME)).strip();
         } catch (IOException e) {
             LOG.debug("{} cannot be read", database.resolve(NAME), e);
-            return "";
+            return FileErrors.lack(e) == null ? "" : null;
         }
     }
 
@@ -56,13 +58,14 @@ final class CurrentFile {
                 .filter(name -> number(name) > 1)
                 .sorted(Comparator.comparingLong(CurrentFile::number).reversed())
                 .toList();
+        String named = read(database);
         if (!manifests.isEmpty() && Files.notExists(database.resolve(NAME))) {
             throw new StoreFailedException(
                     store + " is corrupt: it lacks the file CURRENT. Nothing was changed. "
                             + remedy(database, manifests.get(0)) + ", and restart this member",
                     null);
-        } else if (manifests.stream().allMatch(read(database)::equals)) {
-            return;
+        } else if (named == null || manifests.stream().allMatch(named::equals)) {
+            return; // If this process cannot read the file, RocksDB reports why.
         }
         try (DirectoryLock lock = DirectoryLock.exclusive(database, LockFile.NAME)) {
             if (lock == null) {
@@ -90,7 +93,10 @@ final class CurrentFile {
     }
 
     private static void choose(RocksStore store, Path database, Path trial, List<String> manifests) throws IOException {
-        String named = read(database);
+        String named = read(database); // again, now that no other process can change it
+        if (named == null) {
+            return;
+        }
         String newest = named;
         long mostWrites = writes(store, trial, named);
         for (String manifest : manifests) {

@@ -71,7 +71,9 @@ final class LiveFiles {
             repair.schedule();
             return path + " lacks " + missing.size() + " of its files, such as " + missing.get(0)
                     + ". The member writes table files again if it has them open, and has the space. " + REMEDY;
-        } else if (CurrentFile.number(CurrentFile.read(path)) < CurrentFile.number(manifestName)) {
+        }
+        String named = CurrentFile.read(path);
+        if (named != null && CurrentFile.number(named) < CurrentFile.number(manifestName)) {
             return "the file CURRENT is missing or outdated. " + CurrentFile.remedy(path, manifestName);
         }
         return "";
