@@ -88,7 +88,11 @@ public final class Readers {
             try {
                 started = readers.begin(true);
             } catch (SQLException e) {
-                throw new SqlFailure(Failure.Kind.FAILED, "cannot begin a read: " + Connections.message(e));
+                String hint = Connections.isNotOpened(e)
+                        ? ". The member may have reached its limit on open files (ulimit -n), of which each open read"
+                                + " takes two. Close the result sets that are no longer needed, or raise the limit"
+                        : "";
+                throw new SqlFailure(Failure.Kind.FAILED, "cannot begin a read: " + Connections.message(e) + hint);
             }
             reader = started;
             if (closed) {

@@ -1,9 +1,11 @@
 package dev.multipaxos.sql.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
@@ -24,5 +26,15 @@ class DatabaseAdviceTest {
     @Test
     void a_file_that_cannot_be_opened_names_the_limit_on_open_files() {
         assertThat(advice(SQLiteErrorCode.SQLITE_CANTOPEN)).contains("ulimit -n");
+    }
+
+    @Test
+    void a_read_that_cannot_open_the_database_names_the_limit_on_open_files(@TempDir Path directory) {
+        Readers readers = new Readers(directory.resolve("absent.db"), any -> false);
+        try (Readers.Opening opening = new Readers.Opening()) {
+            assertThatThrownBy(() -> opening.by(readers)).hasMessageContaining("ulimit -n");
+        } finally {
+            readers.close();
+        }
     }
 }
