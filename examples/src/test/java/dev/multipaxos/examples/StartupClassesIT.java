@@ -16,6 +16,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,25 +39,33 @@ class StartupClassesIT {
         @Override
         public void restore(InputStream in) {}
 
-        private static PaxosNode<Long, Long> start(int id, String[] arguments) {
+        private static PaxosNode<Long, Long> start(int id, String directory, Membership members) {
             return PaxosNode.builder(new Members(), Codec.int64(), Codec.int64())
-                    .member(id, Membership.of("1=" + arguments[1], "2=" + arguments[2]))
-                    .storage(FileStorage.at(Path.of(arguments[0], "member-" + id))
-                            .withSegmentBytes(1 << 20))
+                    .member(id, members)
+                    .storage(FileStorage.at(Path.of(directory, "member-" + id)).withSegmentBytes(1 << 20))
                     .transport(NettyTransport.tcp())
                     .start();
         }
 
         public static void main(String[] arguments) {
-            start(2, arguments);
-            start(1, arguments).propose(1L, Duration.ofMinutes(2)).join();
+            Membership members = Membership.of("1=" + arguments[1], "2=" + arguments[2]);
+            start(2, arguments[0], members);
+            start(1, arguments[0], members).propose(1L, Duration.ofMinutes(2)).join();
             Runtime.getRuntime().halt(0);
         }
     }
 
-    @Test
-    void a_start_does_not_initialize_flight_recorder(@TempDir Path directory) throws IOException {
-        Launcher.java(Members.class)
+    /** Starts one member, writes through it, and closes it. */
+    static final class LoneMember {
+        public static void main(String[] arguments) {
+            try (PaxosNode<Long, Long> node = Members.start(1, arguments[0], Membership.of("1=" + arguments[1]))) {
+                node.propose(1L, Duration.ofMinutes(2)).join();
+            }
+        }
+    }
+
+    private static List<String> loadedClasses(Class<?> program, Path directory) throws IOException {
+        Launcher.java(program)
                 .options(Launcher.SHORT_RUN)
                 .options("-Xlog:class+load:file=classes.log:none")
                 .directory(directory)
@@ -64,9 +73,21 @@ class StartupClassesIT {
                 .arguments(Ports.freeAddresses(2))
                 .run()
                 .assertCode(0);
+        List<String> classes = Files.readAllLines(directory.resolve("classes.log"));
+        assertThat(classes).anyMatch(line -> line.startsWith("dev.multipaxos.PaxosNode "));
+        return classes;
+    }
 
-        assertThat(Files.readAllLines(directory.resolve("classes.log")))
-                .anyMatch(line -> line.startsWith("dev.multipaxos.PaxosNode "))
+    @Test
+    void a_start_does_not_initialize_flight_recorder(@TempDir Path directory) throws IOException {
+        assertThat(loadedClasses(Members.class, directory))
                 .noneMatch(line -> line.startsWith("jdk.jfr.internal.MetadataRepository "));
+    }
+
+    /** JDK 17 would keep the record's class, and with it the class loader of the closed application. */
+    @Test
+    void a_lone_member_links_no_generated_record_method(@TempDir Path directory) throws IOException {
+        assertThat(loadedClasses(LoneMember.class, directory))
+                .noneMatch(line -> line.startsWith("java.lang.runtime.ObjectMethods "));
     }
 }

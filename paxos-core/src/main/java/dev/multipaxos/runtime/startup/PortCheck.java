@@ -51,7 +51,7 @@ public final class PortCheck {
     public static List<String> afterReplay(DurableStorage storage, Transport transport) {
         List<String> gaps = new ArrayList<>();
         try {
-            if (storage.space().equals(field(DiskSpace.class, "UNKNOWN", null))) {
+            if (field(DiskSpace.class, "UNKNOWN", null) == storage.space()) {
                 gaps.add("the storage lacks DurableStorage.space, so a full disk stops the member without a warning");
             }
             if (lacksAsk(transport)) {

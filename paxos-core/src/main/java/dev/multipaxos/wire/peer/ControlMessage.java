@@ -10,7 +10,9 @@ import dev.multipaxos.wire.ServiceId;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A message between members that bypasses the consensus protocol. These messages forward commands and reads on behalf
@@ -182,6 +184,20 @@ public sealed interface ControlMessage {
     record DiskFull(String why, long usableBytes, boolean isLow) implements ControlMessage {
         public DiskFull(String why) {
             this(why, 0, false);
+        }
+
+        // A start calls this, and the generated method would keep the class loader (docs/decisions/0099).
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof DiskFull that
+                    && why.equals(that.why)
+                    && usableBytes == that.usableBytes
+                    && isLow == that.isLow;
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(why, usableBytes, isLow);
         }
     }
 
