@@ -105,8 +105,8 @@ final class FlowMutants {
                                 "execution/ApplyStall",
                                 "HEALTH_NEEDS_APPLY_THREAD",
                                 "the apply thread measures its own stall, so health misses a hang",
-                                "stallNanos(waitingSinceNanos, nowNanos)",
-                                "stallNanos(waitingSinceNanos, progressNanos)")
+                                "long nanos = nowNanos - (",
+                                "long nanos = progress - (")
                         .foundBy(HEALTH),
                 Mutant.runtime(
                                 "node/NodeLoop",
