@@ -188,7 +188,7 @@ class GoldenBytesTest {
         peer(all, "QuorumReadReply", new Message.QuorumReadReply(1L << 41, 40));
         peer(all, "HandOver", new ControlMessage.TransferLeadership(3));
         peer(all, "HandOverRefused", new ControlMessage.TransferLeadershipRefused(3, "node 3 is no member"));
-        peer(all, "Forward", new ControlMessage.Forward(11, BATCH.commands(), 0, false));
+        peer(all, "Forward", new ControlMessage.Forward(11, BATCH.commands(), 0, false, false));
         peer(all, "ForwardRefused", new ControlMessage.ForwardRefused(11, true, 3));
         peer(all, "CommandRefused", new ControlMessage.CommandRefused(11, 77, 5, "it cannot be decoded"));
         peer(all, "ReadIndex", new ControlMessage.ReadIndex(12));
@@ -222,8 +222,8 @@ class GoldenBytesTest {
         }
         peer(all, "PinRequest", new ControlMessage.PinRequest());
         peer(all, "PinReply", new ControlMessage.PinReply(0x1122334455667788L));
-        peer(all, "Forward with a timeout", new ControlMessage.Forward(11, BATCH.commands(), 900, false));
-        peer(all, "Forward that sheds", new ControlMessage.Forward(11, BATCH.commands(), 900, true));
+        peer(all, "Forward with a timeout", new ControlMessage.Forward(11, BATCH.commands(), 900, false, false));
+        peer(all, "Forward that sheds", new ControlMessage.Forward(11, BATCH.commands(), 900, true, false));
         peer(all, "ForwardReceipt", new ControlMessage.ForwardReceipt(11, 4, 6));
         peer(
                 all,
@@ -250,11 +250,11 @@ class GoldenBytesTest {
         all.put("record.Chosen", new Record.Chosen(43, BATCH));
         all.put("record.ChosenUpTo", new Record.ChosenUpTo(43));
         all.put("record.Installed", new Record.Installed(43));
-        all.put("record.Pinned", new PeerStorageRecord(3, 0x1122334455667788L, 0, 0, 0));
-        all.put("record.Pinned seen", new PeerStorageRecord(3, 0x1122334455667788L, 4, 1 << 20, 0));
+        all.put("record.Pinned", new PeerStorageRecord(3, 0x1122334455667788L, 0, 0, 0, 0, null));
+        all.put("record.Pinned seen", new PeerStorageRecord(3, 0x1122334455667788L, 4, 1 << 20, 0, 0, null));
         all.put(
                 "record.Pinned in a cluster",
-                new PeerStorageRecord(3, 0x1122334455667788L, 4, 1 << 20, 0x8877665544332211L));
+                new PeerStorageRecord(3, 0x1122334455667788L, 4, 1 << 20, 0x8877665544332211L, 0, null));
         all.put("record.Confirmed", new BootstrapConfirmedRecord(0x1122334455667788L));
         all.put("record.LeaseLimit", new LeaseLimit(250_000_000));
         all.put("record.Contacts", new Contacts(CONTACTS));
@@ -342,11 +342,25 @@ class GoldenBytesTest {
         all.put(
                 "client.Description",
                 new ClientMessage.Description(
-                        7, BootstrapConfigCodec.encode(sampleBootstrapRecord()), 2, REGISTER, CONTACTS, 0));
+                        7,
+                        BootstrapConfigCodec.encode(sampleBootstrapRecord()),
+                        2,
+                        REGISTER,
+                        CONTACTS,
+                        0,
+                        InstanceId.UNKNOWN,
+                        false));
         all.put(
                 "client.Description with-leader",
                 new ClientMessage.Description(
-                        7, BootstrapConfigCodec.encode(sampleBootstrapRecord()), 2, REGISTER, CONTACTS, 4));
+                        7,
+                        BootstrapConfigCodec.encode(sampleBootstrapRecord()),
+                        2,
+                        REGISTER,
+                        CONTACTS,
+                        4,
+                        InstanceId.UNKNOWN,
+                        false));
         all.put("client.ChangeMembers", new ClientMessage.ChangeMembers(WISH));
         all.put("client.ChangeProgress", new ClientMessage.ChangeProgress(PROGRESS));
         all.put(

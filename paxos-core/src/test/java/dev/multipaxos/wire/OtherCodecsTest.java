@@ -50,7 +50,7 @@ class OtherCodecsTest {
 
     @Test
     void a_record_that_is_not_a_protocol_record_is_refused_with_its_kind() {
-        Bytes bytes = RecordCodec.encode(new PeerStorageRecord(1, 2, 3, 4, 0));
+        Bytes bytes = RecordCodec.encode(new PeerStorageRecord(1, 2, 3, 4, 0, 0, null));
 
         refused(() -> RecordCodec.decode(16, bytes), "record kind 16 belongs to the runtime, not to the protocol");
         refused(() -> RecordCodec.decode(9, bytes.slice(0, 0)), "no record of kind 9");
@@ -70,7 +70,7 @@ class OtherCodecsTest {
                 () -> RecordCodec.decode(4, Format.joined(chosenUpTo, COMMANDS)),
                 "the body has 8 bytes that no header declares");
         refused(
-                () -> RecordCodec.decodeRuntimes(16, RecordCodec.encode(new PeerStorageRecord(0, 5, 1, 1, 0))),
+                () -> RecordCodec.decodeRuntimes(16, RecordCodec.encode(new PeerStorageRecord(0, 5, 1, 1, 0, 0, null))),
                 "the pinned is node 0");
         refused(() -> RecordCodec.decodeRuntimes(16, pinned(1, 0)), "node 1 is recorded without a storage id");
         refused(() -> RecordCodec.decodeRuntimes(18, RecordCodec.encode(new LeaseLimit(-1))), "the length of leases");

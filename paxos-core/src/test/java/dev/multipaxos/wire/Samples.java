@@ -278,7 +278,7 @@ final class Samples {
     }
 
     ControlMessage.Forward forward() {
-        return new ControlMessage.Forward(anyLong(), commands(), random.nextInt(100_000), random.nextBoolean());
+        return new ControlMessage.Forward(anyLong(), commands(), random.nextInt(100_000), random.nextBoolean(), false);
     }
 
     ControlMessage.ForwardReceipt forwardReceipt() {

@@ -91,7 +91,7 @@ class PaxosLogTest {
         try (FileStorage storage = storage()) {
             storage.open(2, BootstrapConfigCodec.encode(FOUNDING));
             storage.replay((group, kind, from, to, body) -> {});
-            Bytes pinned = RecordCodec.encode(new PeerStorageRecord(1, 0xabc, 0, 0, 0));
+            Bytes pinned = RecordCodec.encode(new PeerStorageRecord(1, 0xabc, 0, 0, 0, 0, null));
             storage.append(1, RecordCodec.PINNED, 0, 0, 0, 0, pinned, Bytes.EMPTY);
             storage.sync();
             append(storage, new Record.Promised(BALLOT));

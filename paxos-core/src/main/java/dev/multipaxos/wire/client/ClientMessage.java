@@ -245,12 +245,6 @@ public sealed interface ClientMessage {
             contacts = List.copyOf(contacts);
         }
 
-        /** Creates a response like those of library versions that report neither an instance id nor staleness. */
-        public Description(
-                long id, Bytes bootstrapRecord, int node, Register register, List<Contact> contacts, int leader) {
-            this(id, bootstrapRecord, node, register, contacts, leader, InstanceId.UNKNOWN, false);
-        }
-
         /** {@return the slot of the last membership change known to the member, or 0 for the initial membership} */
         public long version() {
             return register.version();

@@ -31,11 +31,7 @@ public sealed interface ControlMessage {
      * @param isPriority whether the commands use the leader's reserve and pass its queue, like the renewal of a session
      */
     record Forward(long id, Bytes commands, int timeoutMillis, boolean sheds, boolean isPriority)
-            implements ControlMessage {
-        public Forward(long id, Bytes commands, int timeoutMillis, boolean sheds) {
-            this(id, commands, timeoutMillis, sheds, false);
-        }
-    }
+            implements ControlMessage {}
 
     /**
      * Reports that a {@link Forward} has reached a busy leader, so that the sender need not repeat it. The leader has

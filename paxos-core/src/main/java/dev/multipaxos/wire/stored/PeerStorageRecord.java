@@ -33,11 +33,6 @@ public record PeerStorageRecord(
         @Nullable RestartPoint ownRestartPoint)
         implements RuntimeRecord {
 
-    /** Creates a record without restart points. */
-    public PeerStorageRecord(int node, long storageId, long bootCount, long position, long cluster) {
-        this(node, storageId, bootCount, position, cluster, 0, null);
-    }
-
     /** {@return a copy of this record with the given value, which may be null, as this member's own restart point} */
     public PeerStorageRecord carrying(@Nullable RestartPoint own) {
         return new PeerStorageRecord(node, storageId, bootCount, position, cluster, restartToken, own);

@@ -19,12 +19,12 @@ class JournalMetadataTest {
     @Test
     void a_trim_merges_the_peer_records_written_by_newer_and_older_versions() {
         JournalMetadata journalMetadata = new JournalMetadata();
-        journalMetadata.note(new PeerStorageRecord(2, 0xb2, 3, 300, 7));
-        journalMetadata.note(new PeerStorageRecord(2, 0xb2, 5, 500, 0));
+        journalMetadata.note(new PeerStorageRecord(2, 0xb2, 3, 300, 7, 0, null));
+        journalMetadata.note(new PeerStorageRecord(2, 0xb2, 5, 500, 0, 0, null));
 
         JournalMetadata next = new JournalMetadata();
         journalMetadata.notes().forEach(next::note);
-        assertThat(next.pinned()).containsExactly(new PeerStorageRecord(2, 0xb2, 5, 500, 7));
+        assertThat(next.pinned()).containsExactly(new PeerStorageRecord(2, 0xb2, 5, 500, 7, 0, null));
     }
 
     /**
@@ -46,7 +46,7 @@ class JournalMetadataTest {
     @Test
     void a_storage_is_confirmed_only_by_its_confirmation_record_which_survives_a_trim() {
         JournalMetadata journalMetadata = new JournalMetadata();
-        journalMetadata.note(new PeerStorageRecord(2, 0xb2, 3, 300, 0));
+        journalMetadata.note(new PeerStorageRecord(2, 0xb2, 3, 300, 0, 0, null));
         assertThat(journalMetadata.isConfirmed()).isFalse();
         journalMetadata.note(new BootstrapConfirmedRecord(11));
 

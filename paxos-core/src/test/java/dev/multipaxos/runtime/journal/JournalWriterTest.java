@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class JournalWriterTest {
 
     private static final Ballot PROMISED = new Ballot(7, 2);
-    private static final PeerStorageRecord PEER = new PeerStorageRecord(2, 22, 3, 4_000, 0);
+    private static final PeerStorageRecord PEER = new PeerStorageRecord(2, 22, 3, 4_000, 0, 0, null);
     private static final BootstrapConfirmedRecord CONFIRMED = new BootstrapConfirmedRecord(11);
     private static final LeaseLimit LEASES = new LeaseLimit(250);
 
@@ -44,7 +44,7 @@ class JournalWriterTest {
         append(new Record.Accepted(1, PROMISED, Value.NO_OP));
         append(new Record.Installed(4));
         append(new Record.ChosenUpTo(5));
-        writer.note(new PeerStorageRecord(2, 22, 1, 100, 0), PROMISED);
+        writer.note(new PeerStorageRecord(2, 22, 1, 100, 0, 0, null), PROMISED);
         writer.note(PEER, PROMISED);
         writer.note(new LeaseLimit(400), PROMISED);
         writer.note(LEASES, PROMISED); // The latest lease limit applies.

@@ -46,7 +46,7 @@ class BootstrapCheckTest {
     @Test
     void a_node_of_another_cluster_with_a_known_id_is_not_refused_as_having_lost_its_storage() {
         Handshake handshake = Handshakes.of(identity(1, FOUNDING));
-        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0, 0, null));
         NodeIdentity stranger = identity(2, FOUNDING.withLimits(999, 4_000));
         Verdict verdict = handshake.judge(2, "two", HelloCodec.encode(stranger.hello(1, 0, 0, 0)));
         assertThat(verdict.refusal()).contains("bootstrapped differently").doesNotContain("earlier version");

@@ -55,14 +55,14 @@ class HandshakeTest {
         Envelope envelope = identity(2, FOUNDING, 0xb2).envelope(1, 0);
         assertThat(handshake.awaitsDisk(2)).isTrue();
         assertThat(handshake.problem(2, envelope)).contains("not durably recorded on this node yet");
-        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0, 0, null));
         assertThat(handshake.awaitsDisk(2)).isFalse();
         assertThat(handshake.problem(2, envelope)).isNull();
     }
 
     @Test
     void a_frame_must_match_the_identity_of_its_connection() {
-        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0, 0, null));
         NodeIdentity two = identity(2, FOUNDING, 0xb2);
         assertThat(handshake.problem(3, two.envelope(1, 0))).isEqualTo("it names node 2 as its sender");
         assertThat(handshake.problem(2, two.envelope(3, 0))).isEqualTo("it is for node 3");
@@ -73,7 +73,7 @@ class HandshakeTest {
 
     @Test
     void a_member_with_a_replaced_storage_is_refused_with_both_storage_ids() {
-        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0, 0, null));
         assertRefused(
                 judge(0, hello(2, FOUNDING, 0xff)),
                 "storage ff",
@@ -103,7 +103,7 @@ class HandshakeTest {
 
     @Test
     void a_peer_that_restarts_with_a_lower_journal_position_is_refused_as_a_stale_copy() {
-        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0, 0, null));
         seen(5_000);
         assertRefused(judgeIncarnation(2, 4_999), "old copy of storage b2", "position 5000", "now ends at 4999");
         assertThat(judgeIncarnation(2, 5_000)).isEqualTo(Verdict.peer(2));
@@ -124,7 +124,7 @@ class HandshakeTest {
 
     @Test
     void a_handshake_older_than_the_latest_frames_of_its_incarnation_is_not_a_stale_copy() {
-        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 100, 0));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 100, 0, 0, null));
         seen(5_000);
         assertThat(judgeIncarnation(1, 200)).isEqualTo(Verdict.peer(2));
         assertThat(judgeIncarnation(3, 5_000)).isEqualTo(Verdict.peer(2));
@@ -134,8 +134,8 @@ class HandshakeTest {
 
     @Test
     void the_recorded_boot_count_and_position_of_a_peer_are_enforced_after_a_restart() {
-        handshake.pinned(new PeerStorageRecord(2, 0xb2, 7, 6_000, 0));
-        handshake.pinned(new PeerStorageRecord(2, 0xb2, 6, 5_000, 0));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 7, 6_000, 0, 0, null));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 6, 5_000, 0, 0, null));
         assertRefused(judgeIncarnation(6, 9_000), "its boot count 7");
         assertRefused(judgeIncarnation(8, 5_999), "position 6000");
         // The starting position of this incarnation is no longer known.
@@ -147,24 +147,25 @@ class HandshakeTest {
     @Test
     void a_peer_record_is_written_once_per_new_incarnation_or_large_journal_advance() {
         judge(0, hello(2, FOUNDING, 0xb2));
-        assertThat(handshake.recordToPersist(2)).isEqualTo(new PeerStorageRecord(2, 0xb2, 1, 0, 0).in(CLUSTER));
+        assertThat(handshake.recordToPersist(2))
+                .isEqualTo(new PeerStorageRecord(2, 0xb2, 1, 0, 0, 0, null).in(CLUSTER));
         assertThat(handshake.recordToPersist(2)).isNull();
-        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0, 0, null));
         seen(KnownStorage.NOTED_EVERY_BYTES - 1);
         assertThat(handshake.recordToPersist(2)).isNull();
         seen(KnownStorage.NOTED_EVERY_BYTES);
         assertThat(handshake.recordToPersist(2))
-                .isEqualTo(new PeerStorageRecord(2, 0xb2, 1, KnownStorage.NOTED_EVERY_BYTES, 0).in(CLUSTER));
+                .isEqualTo(new PeerStorageRecord(2, 0xb2, 1, KnownStorage.NOTED_EVERY_BYTES, 0, 0, null).in(CLUSTER));
         assertThat(handshake.recordToPersist(2)).isNull();
         judgeIncarnation(2, KnownStorage.NOTED_EVERY_BYTES);
         assertThat(handshake.recordToPersist(2))
-                .isEqualTo(new PeerStorageRecord(2, 0xb2, 2, KnownStorage.NOTED_EVERY_BYTES, 0).in(CLUSTER));
+                .isEqualTo(new PeerStorageRecord(2, 0xb2, 2, KnownStorage.NOTED_EVERY_BYTES, 0, 0, null).in(CLUSTER));
         assertThat(handshake.recordToPersist(3)).isNull();
     }
 
     @Test
     void a_permanent_refusal_applies_only_to_the_storage_id_that_it_specifies() {
-        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0, 0, null));
         Verdict verdict = judge(0, hello(2, FOUNDING, 0xff));
         Hello.Refusal heard = Handshakes.of(identity(2, FOUNDING, 0xff)).exclusion(verdict.answer());
         assertThat(heard)
@@ -229,9 +230,9 @@ class HandshakeTest {
 
     @Test
     void a_peer_record_from_another_cluster_is_ignored() {
-        handshake.pinned(new PeerStorageRecord(2, 0xff, 9, 9_000, 0).in(CLUSTER + 1));
+        handshake.pinned(new PeerStorageRecord(2, 0xff, 9, 9_000, 0, 0, null).in(CLUSTER + 1));
         assertThat(judge(0, hello(2, FOUNDING, 0xb2))).isEqualTo(Verdict.peer(2));
-        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0).in(CLUSTER));
+        handshake.pinned(new PeerStorageRecord(2, 0xb2, 1, 0, 0, 0, null).in(CLUSTER));
         assertRefused(judge(0, hello(2, FOUNDING, 0xff)), "known here by storage id b2");
     }
 

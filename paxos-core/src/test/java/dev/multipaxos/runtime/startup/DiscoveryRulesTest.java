@@ -9,6 +9,7 @@ import dev.multipaxos.core.Register;
 import dev.multipaxos.runtime.peer.BootstrapCheck;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
+import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.DiscoveryResponse;
@@ -39,7 +40,9 @@ class DiscoveryRulesTest {
                 node,
                 Register.founded(Configuration.majority(1, 2, 3)),
                 List.of(),
-                state.contains("leads") ? node : 0);
+                state.contains("leads") ? node : 0,
+                InstanceId.UNKNOWN,
+                false);
         return new DiscoveryRequests.Outcome(
                 new DiscoveryResponse.Initialized(
                         state.contains("foreign") ? "other" : "meta",

@@ -37,7 +37,7 @@ class PeerCodecTest {
         assertThat(PeerCodec.body(accept)).isSameAs(BATCH.commands());
         assertThat(PeerCodec.head(new Envelope(9, 1, 2, 3, 8, 1, 0), accept))
                 .isNotEqualTo(PeerCodec.head(new Envelope(9, 1, 2, 4, 8, 1, 0), accept));
-        assertThat(PeerCodec.body(new ControlMessage.Forward(1, BATCH.commands(), 0, false)))
+        assertThat(PeerCodec.body(new ControlMessage.Forward(1, BATCH.commands(), 0, false, false)))
                 .isSameAs(BATCH.commands());
         Bytes part = Bytes.utf8("part");
         assertThat(PeerCodec.body(new ControlMessage.SnapshotChunk(new ControlMessage.SnapshotId(7, 4, 1), 0, part)))

@@ -14,6 +14,7 @@ import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
@@ -343,7 +344,8 @@ public final class FakeCluster implements AutoCloseable {
             List<Contact> contacts = members.values().stream()
                     .map(member -> new Contact(member.id, "127.0.0.1:" + member.port, 1))
                     .toList();
-            return new ClientMessage.Description(question, Bytes.EMPTY, id, register, contacts, leader);
+            return new ClientMessage.Description(
+                    question, Bytes.EMPTY, id, register, contacts, leader, InstanceId.UNKNOWN, false);
         }
 
         ClientMessage notLeader(long frame) {

@@ -12,6 +12,7 @@ import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.Digest;
 import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.client.ClientCodec;
@@ -381,7 +382,8 @@ public final class ModelCluster {
                         .map(id -> new Contact(id, MemoryNetwork.address(id).toString(), 1))
                         .toList();
                 Register register = Register.founded(Configuration.majority(1, 2, 3));
-                send(new ClientMessage.Description(request.id(), Bytes.EMPTY, member, register, contacts, leader));
+                send(new ClientMessage.Description(
+                        request.id(), Bytes.EMPTY, member, register, contacts, leader, InstanceId.UNKNOWN, false));
             } else {
                 requests.add(new Request(network.loop.elapsed(), member, message));
                 if (!hung.contains(member)) {

@@ -239,7 +239,7 @@ class BootstrapCorrectionTest {
         disks.put(1, disk);
         start(1, list).close();
         disk.open(1, disk.foundingRecord());
-        Bytes pinned = RecordCodec.encode(new PeerStorageRecord(2, 0xb2, 1, 0, 0));
+        Bytes pinned = RecordCodec.encode(new PeerStorageRecord(2, 0xb2, 1, 0, 0, 0, null));
         disk.append(1, RecordCodec.PINNED, 0, 0, 0, 0, pinned, Bytes.EMPTY);
         disk.sync();
         disk.close();
