@@ -142,7 +142,7 @@ final class KeyRotation {
                     + (isWitness
                             ? "A witness needs a recent snapshot from the leader: take a snapshot on the"
                                     + " leader, and try again"
-                            : "Try again with a longer deadline; if the cluster is idle, propose a command" + " first")
+                            : "Try again with a longer deadline; if the cluster is idle, propose a command first")
                     + ". A custom storage needs DurableStorage.rollJournal and reencryptSnapshots");
         }
         return failure;

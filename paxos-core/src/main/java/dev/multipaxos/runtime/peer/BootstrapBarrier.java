@@ -128,8 +128,10 @@ public final class BootstrapBarrier {
             return false;
         }
         agreed++;
-        awaited = List.copyOf(silent);
         enough = agreed >= needed;
+        if (!enough) { // The last confirmation counts once the record is durable, because a crash would undo it.
+            awaited = List.copyOf(silent);
+        }
         return enough;
     }
 

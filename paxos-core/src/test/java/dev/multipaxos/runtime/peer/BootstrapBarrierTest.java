@@ -56,6 +56,7 @@ class BootstrapBarrierTest {
                 said++;
                 if (wait.agrees(said + 1, KNOWN)) {
                     assertThat(wait.isDone()).as("before the record is durable").isFalse();
+                    assertThat(wait.awaited()).as("a crash would undo the wait").isNotEmpty();
                     wait.confirmed();
                 }
             }
