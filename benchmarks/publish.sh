@@ -4,7 +4,7 @@
 #   ./publish.sh [PART...]
 set -eu
 cd "$(dirname "$0")"
-parts='remote embedded failures groups sql ranges links fleet idle'
+parts='remote embedded start minute failures groups sql ranges links fleet idle'
 earlier=testing/compatibility/src/test/earlier
 previous=../../$earlier/$(tail -n 1 ../$earlier/releases.txt)
 
@@ -13,11 +13,17 @@ refuse() {
     exit 2
 }
 
+version() {
+    "$1" -version 2>&1 | sed -n '1s/.*"\(.*\)".*/\1/p'
+}
+
 for part; do
     case " $parts " in *" $part "*) ;; *) refuse "there is no part $part: use $parts" ;; esac
 done
 [ "$(id -u)" = 0 ] || refuse "the network namespaces need the root user"
 command -v etcd > /dev/null || refuse "etcd is not on the PATH"
+export JAVA_HOME_25="${JAVA_HOME_25:-$(ls -d /usr/lib/jvm/*-25* 2> /dev/null | head -n 1)}"
+[ -x "$JAVA_HOME_25/bin/java" ] || refuse "the AOT cache needs JDK 25: set JAVA_HOME_25"
 [ -z "$(git status --porcelain -- .. ':!../*.md' ':!published')" ] ||
     refuse "the figures must name a commit, so commit your changes first"
 if [ $# -gt 0 ]; then
@@ -27,7 +33,7 @@ if [ $# -gt 0 ]; then
 fi
 
 (cd .. && mvn -q -B -ntp -Pcomparisons -Dmaven.test.skip -Dmaven.javadoc.skip -am package \
-    -pl "$(printf ':peerbench-%s,' paxos ideal aeron etcd jgroups jraft zookeeper groups sql ranges)benchmarks")
+    -pl "$(printf ':peerbench-%s,' paxos ideal aeron etcd jgroups jraft microraft ratis zookeeper groups sql ranges)benchmarks")
 
 if [ $# -eq 0 ]; then
     set -- $parts
@@ -37,7 +43,7 @@ if [ $# -eq 0 ]; then
         echo "Measured at commit $(git rev-parse --short HEAD) on $(date +%F). The machine had $(nproc) cores" \
             "($(sed -n 's/^model name.*: //p' /proc/cpuinfo | head -n 1)) and"
         echo "$(free -g | awk '/^Mem/ { print $2 }') GiB of memory, and ran $(uname -sr | cut -d- -f1) with" \
-            "$(df --output=fstype . | tail -n 1) and JDK $(java -version 2>&1 | sed -n '1s/.*"\(.*\)".*/\1/p')."
+            "$(df --output=fstype . | tail -n 1) and JDK $(version java) ($(version "$JAVA_HOME_25/bin/java") for \`jdk=25\`)."
         echo "TCP used the congestion control \`$(cat /proc/sys/net/ipv4/tcp_congestion_control)\`," \
             "send buffers of up to $(awk '{ print $3 / 2^20 }' /proc/sys/net/ipv4/tcp_wmem) MiB and" \
             "receive buffers of up to $(awk '{ print $3 / 2^20 }' /proc/sys/net/ipv4/tcp_rmem) MiB."
@@ -51,21 +57,30 @@ run() {
     "$directory/run.sh" "$@" "--results=$results"
 }
 
-rounds='--together --rounds=7 --warmup=2 --settle=0.2 --measure=1'
+rounds='--together --warmup=2 --rounds=5 --settle=0.2 --measure=1 --slices=100'
+starters='paxos@embedded paxos:cds=true@embedded paxos:aot=true,jdk=25@embedded jgroups@embedded'
 
 remote() {
-    run peers $rounds --steps=w512,w1 paxos "paxos:jars=$previous" ideal jraft etcd &&
+    run peers $rounds --steps=w512,w1 --idle=15 paxos paxos:control=true "paxos:jars=$previous" ideal jraft ratis etcd &&
         run peers $rounds --steps=w512,w1 aeron:sync=1 # It polls while it is idle, which would disturb the others.
 }
 
 embedded() {
-    run peers $rounds --steps=w512,w1 paxos:steps=w512+r64+w1@embedded "paxos:jars=$previous@embedded" \
-        ideal@embedded ideal:log=inline,steps=w1@embedded jgroups:steps=w512+r64+w1@embedded \
-        paxos:lease=true,steps=r64@embedded paxos:inline=60,steps=w512@embedded
+    run peers $rounds --steps=w512,w1 paxos:steps=w512+r64+w1@embedded ideal@embedded \
+        ideal:log=inline,steps=w1@embedded ideal:log=none,steps=r64@embedded jgroups:steps=w512+r64+w1@embedded \
+        microraft:store=sqlite@allinone paxos:lease=true,steps=r64@embedded paxos:inline=60,steps=w512@embedded
+}
+
+start() {
+    run peers --what=start --rounds=6 --measure=0 $starters etcd
+}
+
+minute() {
+    run peers --what=start --rounds=3 --measure=60 $starters
 }
 
 failures() {
-    run peers --what=failover --rounds=3 --window=4.5 paxos "paxos:jars=$previous" paxos:cds=true &&
+    run peers --what=failover --rounds=3 --window=4.5 paxos &&
         run peers --what=failover --rounds=3 --window=7 etcd:connect=any zookeeper:connect=any &&
         run peers --what=recovery --rounds=1 --count=500000 paxos
 }
@@ -75,12 +90,18 @@ groups() {
         host:groups=1000 host:groups=100 jraft:groups=100,election=5000
 }
 
+# transfers DIRECTORY SYSTEM...: the JIT compilers get priority, which shortens the warm-up. They rest in a warm slice.
+transfers() (
+    export JAVA_TOOL_OPTIONS='-XX:ThreadPriorityPolicy=1 -XX:CompilerThreadPriority=-15'
+    run "$@" --together --warmup=2 --rounds=100 --settle=0.15 --measure=0.08 --clients=64,1
+)
+
 sql() {
-    run sql $rounds --clients=1,64 paxos-sql paxos-jdbc "paxos-jdbc:jars=$previous" postgresql
+    transfers sql paxos-sql paxos-jdbc postgresql
 }
 
 ranges() {
-    run ranges --rounds=1 --warmup=3 --measure=4 --clients=64,1 paxos-ranges etcd
+    transfers ranges paxos-ranges paxos-ranges:add=true etcd
 }
 
 links() {

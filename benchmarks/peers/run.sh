@@ -1,7 +1,7 @@
 #!/bin/sh
 # Measures systems side by side. See README.md.
 #   ./run.sh build [-pl core,ideal,paxos]
-#   ./run.sh [--what=load|failover|recovery] [--rounds=3] [--steps=w512,w64,w1,r64] ... VARIANT...
+#   ./run.sh [--what=load|start|failover|recovery] [--rounds=3] [--steps=w512,w64,w1,r64] ... VARIANT...
 #   ./run.sh links [--parts=share80,hung,...] [VARIANT...]
 #   ./run.sh fleet [--clients=30,300,2000] [--idle=10000] [VARIANT...]
 #   ./run.sh soak | report
@@ -50,5 +50,5 @@ fi
 # NICE=-10 gives the measured processes priority over other work on a shared machine. Child processes inherit it.
 exec ${NICE:+nice -n "$NICE"} java -Xmx256m -XX:+UseSerialGC -Dbase="$PWD" -Ddisk="$(disk)" -Detcd="${ETCD:-etcd}" \
     ${EXTRA:+"-Dextra=$EXTRA"} \
-    ${WORKER_JAVA:+-Dworker.java="$WORKER_JAVA"} ${WORKER_JVM:+"-Dworker.jvm=$WORKER_JVM"} \
+    ${WORKER_JVM:+"-Dworker.jvm=$WORKER_JVM"} \
     -cp 'core/target/classes:core/target/lib/*' peerbench.Runner "$@"

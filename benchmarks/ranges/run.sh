@@ -1,7 +1,8 @@
 #!/bin/sh
 # Compares the transfers per second of transactional maps. See README.md.
 #   ./run.sh build
-#   ./run.sh [--clients=64,1] [--warmup=5] [--measure=10] [--rounds=3] [--results=target/results.txt] SYSTEM...
+#   ./run.sh [--clients=64,1] [--warmup=5] [--measure=10] [--rounds=3] [--results=target/results.txt]
+#            [--workloads=spread] [--together] [--settle=0.3] SYSTEM...
 #   ./run.sh table RESULTS...
 set -eu
 cd "$(dirname "$0")"

@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** Defines the transactional maps that can be measured, and the benchmark steps for each map. */
+/** Defines the transactional maps that can be measured. */
 public final class Maps implements Comparison {
     private Maps() {}
 
@@ -15,7 +15,7 @@ public final class Maps implements Comparison {
 
     @Override
     public String names() {
-        return "paxos-ranges, paxos-ranges:ranges=2, paxos-ranges:disk=true, etcd";
+        return "paxos-ranges, paxos-ranges:ranges=2, paxos-ranges:disk=true, paxos-ranges:add=true, etcd";
     }
 
     @Override
@@ -23,7 +23,8 @@ public final class Maps implements Comparison {
         return switch (system) {
             case "paxos-ranges" -> {
                 boolean isOnDisk = options.containsKey("disk") && Comparison.flag(options, "disk");
-                yield new RangesBank(folder, ranges(options.remove("ranges")), isOnDisk);
+                boolean isOneCommand = options.containsKey("add") && Comparison.flag(options, "add");
+                yield new RangesBank(folder, ranges(options.remove("ranges")), isOnDisk, isOneCommand);
             }
             case "etcd" -> new EtcdBank(folder);
             default -> null;
@@ -38,24 +39,8 @@ public final class Maps implements Comparison {
     }
 
     @Override
-    public void measure(Visit visit) throws Exception {
-        steps(visit, "");
-        if (visit.bank instanceof RangesBank bank) {
-            bank.isOneCommand = true;
-            steps(visit, "+add");
-            bank.checkRanges();
-        }
-    }
-
-    private static void steps(Visit visit, String suffix) throws Exception {
-        for (BankPlan.Step step : visit.plan.steps()) {
-            visit.warmUp(step);
-            visit.record(visit.step(suffix, step, visit.plan.settleSeconds(), visit.plan.seconds()));
-        }
-    }
-
-    @Override
     public void print(List<Map<String, String>> rows, PrintStream out) {
-        MapsTable.print(rows, out);
+        BankTable.print(rows, out);
+        RatioTable.print(rows, "etcd", out);
     }
 }

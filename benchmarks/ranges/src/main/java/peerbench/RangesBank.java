@@ -26,11 +26,12 @@ final class RangesBank implements Bank {
      * If true, a transfer asks the servers to check and change the balances ({@code require} and {@code add}). If
      * false, the client reads the balances and then writes them.
      */
-    volatile boolean isOneCommand;
+    private final boolean isOneCommand;
 
     private final boolean isOnDisk;
 
-    RangesBank(Path folder, int ranges, boolean isOnDisk) {
+    RangesBank(Path folder, int ranges, boolean isOnDisk, boolean isOneCommand) {
+        this.isOneCommand = isOneCommand;
         this.isOnDisk = isOnDisk;
         this.folder = folder;
         this.ranges = ranges;
@@ -102,16 +103,13 @@ final class RangesBank implements Bank {
 
     /** Returns one array of balances instead of one per node, because a client cannot choose which replica it reads. */
     @Override
-    public List<long[]> balances() {
-        long[] all = client.view(
-                view -> view.scan(balances).mapToLong(Table.Entry::value).toArray());
-        return List.of(all);
-    }
-
-    void checkRanges() throws IOException {
+    public List<long[]> balances() throws IOException {
         if (client.status().size() != ranges) {
             throw new IOException("there should be " + ranges + " ranges: " + client.status());
         }
+        long[] all = client.view(
+                view -> view.scan(balances).mapToLong(Table.Entry::value).toArray());
+        return List.of(all);
     }
 
     @Override

@@ -1,9 +1,9 @@
 package peerbench;
 
+import static java.util.Map.entry;
 import static peerbench.Options.require;
 
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -25,21 +25,16 @@ record BankPlan(
     /** One measurement of a bank. Each round of the benchmark repeats all steps. */
     record Step(int clients, Workload workload) {}
 
-    private static final Map<String, String> DEFAULTS = Map.of(
-            "clients",
-            "64,1",
-            "warmup",
-            "5",
-            Warmth.LIMIT,
-            Integer.toString(Warmth.LIMIT_SECONDS),
-            "measure",
-            "10",
-            "rounds",
-            "3",
-            "results",
-            "target/results.txt");
-    private static final Map<String, String> STEP_DEFAULTS =
-            Map.of("workloads", "spread", "together", "false", "settle", "0.3");
+    private static final Map<String, String> DEFAULTS = Map.ofEntries(
+            entry("clients", "64,1"),
+            entry("workloads", "spread"),
+            entry("together", "false"),
+            entry("warmup", "5"),
+            entry(Warmth.LIMIT, Integer.toString(Warmth.LIMIT_SECONDS)),
+            entry("settle", "0.3"),
+            entry("measure", "10"),
+            entry("rounds", "3"),
+            entry("results", "target/results.txt"));
     private static final Path DATA = Path.of("target", "data").toAbsolutePath();
     private static final int MOST_CLIENTS = 90; // PostgreSQL accepts 97 connections.
 
@@ -48,11 +43,7 @@ record BankPlan(
      * IllegalArgumentException} whose message identifies the argument.
      */
     static BankPlan parse(Comparison comparison, String... words) {
-        Map<String, String> defaults = new HashMap<>(DEFAULTS);
-        if (comparison.acceptsStepSettings()) {
-            defaults.putAll(STEP_DEFAULTS);
-        }
-        Options options = new Options(List.of(words), defaults);
+        Options options = new Options(List.of(words), DEFAULTS);
         List<Variant> banks = options.systems.stream().map(Variant::parse).toList();
         banks.forEach(bank -> comparison.bank(bank, Path.of("")));
         require(!banks.isEmpty(), "specify at least one system: " + comparison.names());
@@ -63,13 +54,13 @@ record BankPlan(
         return new BankPlan(
                 banks,
                 options.counts("clients", MOST_CLIENTS),
-                Stream.of(options.text("workloads", "spread").split(",", -1))
+                Stream.of(options.text("workloads").split(",", -1))
                         .map(name -> Workload.parse(name.strip()))
                         .toList(),
                 together,
                 options.seconds("warmup"),
                 options.seconds(Warmth.LIMIT),
-                options.has("settle") ? options.seconds("settle") : 0.5,
+                options.seconds("settle"),
                 options.seconds("measure"),
                 options.count("rounds", 999),
                 Path.of(options.text("results")));

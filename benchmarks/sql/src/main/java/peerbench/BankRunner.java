@@ -64,7 +64,11 @@ public final class BankRunner {
         Server.prepare(folder);
         try (Bank bank = comparison.bank(variant, folder)) {
             Transfers transfers = Transfers.open(bank, plan.mostClients());
-            comparison.measure(new Visit(variant, bank, transfers, plan, round, results));
+            Visit visit = new Visit(variant, bank, transfers, plan, round, results);
+            for (BankPlan.Step step : plan.steps()) {
+                visit.warmUp(step);
+                visit.record(visit.step(step));
+            }
         }
         Cluster.delete(folder);
     }

@@ -29,13 +29,8 @@ final class Banks implements Comparison {
     }
 
     @Override
-    public boolean acceptsStepSettings() {
-        return true;
-    }
-
-    @Override
     public void print(List<Map<String, String>> rows, PrintStream out) {
         BankTable.print(rows, out);
-        RatioTable.print(rows, out);
+        RatioTable.print(rows, "postgresql", out);
     }
 }

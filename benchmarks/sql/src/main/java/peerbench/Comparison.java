@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** A set of systems to compare, and the measurements to run on each. */
+/** A set of systems to compare. */
 interface Comparison {
 
     /** Returns the systems' command-line names, for use in messages. */
@@ -35,21 +35,6 @@ interface Comparison {
             throw new IllegalArgumentException(variant.text() + " has no option " + options.keySet());
         }
         return bank;
-    }
-
-    default void measure(Visit visit) throws Exception {
-        for (BankPlan.Step step : visit.plan.steps()) {
-            visit.warmUp(step);
-            visit.record(visit.step(step));
-        }
-    }
-
-    /**
-     * Returns whether this comparison accepts {@code --workloads}, {@code --together} and {@code --settle}. These
-     * options do not apply to a comparison that overrides {@link #measure}.
-     */
-    default boolean acceptsStepSettings() {
-        return false;
     }
 
     default void print(List<Map<String, String>> rows, PrintStream out) {

@@ -1,95 +1,42 @@
 package peerbench;
 
-import static peerbench.MarkdownTable.format;
-import static peerbench.Rounds.quantile;
+import static peerbench.Rounds.key;
 
 import java.io.PrintStream;
-import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
 /**
- * Compares each system with PostgreSQL. Also compares each system's throughput under two workloads, {@link
- * Workload#HOT} and {@link Workload#SPREAD}. A ratio is computed from two measurements of the same round, and the table
- * shows the median and the quartiles over the rounds.
+ * Compares each system with a baseline, round by round. Also compares each system's throughput under two workloads,
+ * {@link Workload#HOT} and {@link Workload#SPREAD}.
  */
 final class RatioTable {
-    private static final String BASELINE = "postgresql";
+    private final MarkdownTable output = new MarkdownTable("ratio", "of", "clients", "value (95 % interval)");
 
-    private final List<Map<String, String>> rows;
-    private final MarkdownTable output = new MarkdownTable("ratio", "of", "clients", "pairs", "median (quartiles)");
+    private RatioTable() {}
 
-    private RatioTable(List<Map<String, String>> rows) {
-        this.rows = rows;
-    }
-
-    static void print(List<Map<String, String>> rows, PrintStream out) {
-        RatioTable table = new RatioTable(rows);
-        for (String clients : table.distinct("clients")) {
-            table.addRatiosToBaseline(Workload.SPREAD, clients);
-            table.addRatiosToBaseline(Workload.HOT, clients);
-            table.addHotRowRatios(clients);
+    static void print(List<Map<String, String>> rows, String baseline, PrintStream out) {
+        RatioTable table = new RatioTable();
+        for (Rounds step : Rounds.group(rows, "clients")) {
+            for (Rounds system : Rounds.group(step.rows(), "variant")) {
+                String name = system.text("variant");
+                String spread = name.replace(Workload.HOT.suffix, "");
+                table.add(system, step.where("variant", baseline + name.substring(spread.length())));
+                table.add(system, step.where("variant", spread));
+            }
         }
         table.output.print(out);
     }
 
-    private void addRatiosToBaseline(Workload workload, String clients) {
-        for (String system : systems()) {
-            if (system.equals(BASELINE)) {
-                continue;
-            }
-            String key = clients.equals("1") ? "p50us" : "transfersps";
-            add(system + workload.suffix, BASELINE + workload.suffix, clients, key);
-        }
-    }
-
-    private void addHotRowRatios(String clients) {
-        for (String system : systems()) {
-            add(system + Workload.HOT.suffix, system, clients, "transfersps");
-        }
-    }
-
-    private void add(String above, String below, String clients, String key) {
-        Map<String, Double> divisors = byRound(below, clients, key);
-        double[] ratios = byRound(above, clients, key).entrySet().stream()
-                .filter(round -> divisors.containsKey(round.getKey()))
-                .mapToDouble(round -> round.getValue() / divisors.get(round.getKey()))
-                .toArray();
-        if (ratios.length == 0) {
+    private void add(Rounds above, Rounds below) {
+        if (above.equals(below) || !above.sharesRoundWith(below)) {
             return;
         }
-        Arrays.sort(ratios);
+        boolean isAlone = above.text("clients").equals("1");
         output.add(
-                above + " / " + below,
-                key.equals("p50us") ? "p50 latency" : "transfers/s",
-                clients,
-                ratios.length,
-                format("%.2f (%.2f-%.2f)", quantile(ratios, 0.5), quantile(ratios, 0.25), quantile(ratios, 0.75)));
-    }
-
-    /**
-     * Returns the value of the column {@code key} in each round. A results file can hold several runs of the benchmark,
-     * so the keys of the returned map identify both the run and the round.
-     */
-    private Map<String, Double> byRound(String variant, String clients, String key) {
-        Map<String, Double> values = new HashMap<>();
-        for (Map<String, String> row : rows) {
-            if (row.get("variant").equals(variant) && row.get("clients").equals(clients)) {
-                values.put(row.get("run") + "/" + row.get("round"), Double.parseDouble(row.get(key)));
-            }
-        }
-        return values;
-    }
-
-    private List<String> systems() {
-        return distinct("variant").stream()
-                .map(variant -> variant.replace(Workload.HOT.suffix, ""))
-                .distinct()
-                .toList();
-    }
-
-    private List<String> distinct(String key) {
-        return rows.stream().map(row -> row.get(key)).distinct().toList();
+                above.text("variant") + " / " + below.text("variant"),
+                isAlone ? "p50 latency" : "transfers/s",
+                above.text("clients"),
+                isAlone ? above.medianRatio(below, key("p50us")) : above.ratioOfMeans(below, key("transfersps")));
     }
 }

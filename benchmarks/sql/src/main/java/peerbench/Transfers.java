@@ -58,7 +58,12 @@ final class Transfers {
         final Histogram paid = new Histogram(3);
         long declined;
         long conflicts;
+        double seconds;
+
+        /** The usage and the transfers of the whole run, because sampling would disturb a short measured period. */
         Usage usage;
+
+        long transfers;
 
         private void add(Outcome outcome, long nanos) {
             if (outcome.paid()) {
@@ -73,6 +78,7 @@ final class Transfers {
             paid.add(others.paid);
             declined += others.declined;
             conflicts += others.conflicts;
+            transfers += others.transfers;
         }
     }
 
@@ -83,6 +89,7 @@ final class Transfers {
 
     /** Runs the clients. Each client has its own thread and makes one transfer at a time. */
     Answers run(Workload workload, int clients, double warmUpSeconds, double measuredSeconds) throws Exception {
+        Usage before = usage();
         phase = Phase.WARM_UP;
         ExecutorService threads = Executors.newFixedThreadPool(clients);
         CompletionService<Answers> ended = new ExecutorCompletionService<>(threads);
@@ -93,13 +100,11 @@ final class Transfers {
         try {
             letRun(ended, warmUpSeconds);
             Answers all = new Answers();
-            Usage before = usage();
+            long began = System.nanoTime();
             phase = Phase.MEASURED;
             letRun(ended, measuredSeconds);
-            // Sampling the resource usage takes time. The counting of transfers starts just after the first sample and
-            // stops just after the second, so transfers and usage are measured over periods of equal length.
-            all.usage = usage().since(before);
             phase = Phase.OVER;
+            all.seconds = (System.nanoTime() - began) / 1e9;
             for (int i = 0; i < clients; i++) {
                 Future<Answers> one = ended.poll(LAST_ANSWER_SECONDS, TimeUnit.SECONDS);
                 if (one == null) {
@@ -107,6 +112,7 @@ final class Transfers {
                 }
                 all.add(one.get());
             }
+            all.usage = usage().since(before);
             return all;
         } finally {
             phase = Phase.OVER;
@@ -142,6 +148,7 @@ final class Transfers {
             if (outcome.paid()) {
                 due.addAndGet(from, -amount);
                 due.addAndGet(to, amount);
+                answers.transfers++;
             }
             if (phase == Phase.MEASURED) {
                 answers.add(outcome, nanos);

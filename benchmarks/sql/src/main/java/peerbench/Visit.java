@@ -21,8 +21,8 @@ final class Visit {
     private static final String RUN =
             Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
 
-    final Bank bank;
-    final BankPlan plan;
+    private final Bank bank;
+    private final BankPlan plan;
     private final Transfers transfers;
     private final Variant variant;
     private final int round;
@@ -55,7 +55,8 @@ final class Visit {
      * Runs transfers and checks the balances until a measurement is warm, and returns its row. The suffix is appended
      * to the system's name in the row.
      */
-    Map<String, String> step(String suffix, BankPlan.Step step, double settleSeconds, double seconds) throws Exception {
+    private Map<String, String> step(String suffix, BankPlan.Step step, double settleSeconds, double seconds)
+            throws Exception {
         return Warmth.await(plan.warmLimitSeconds(), () -> {
             bank.beforeStep();
             Transfers.Answers answers = transfers.run(step.workload(), step.clients(), settleSeconds, seconds);
@@ -68,7 +69,7 @@ final class Visit {
         Usage usage = answers.usage;
         double paid = answers.paid.getTotalCount();
         Map<String, String> row = row(suffix, clients);
-        put(row, "transfersps", paid / usage.seconds());
+        put(row, "transfersps", paid / answers.seconds);
         put(row, "p50us", answers.paid.getValueAtPercentile(50) / 1e3);
         put(row, "p99us", answers.paid.getValueAtPercentile(99) / 1e3);
         if (bank.countsConflicts()) {
@@ -76,9 +77,9 @@ final class Visit {
             put(row, "conflictsper1000", 1000 * answers.conflicts / paid);
         }
         put(row, "declined", (double) answers.declined);
-        put(row, "cpuus", usage.ownCpuSeconds() * 1e6 / paid);
+        put(row, "cpuus", usage.ownCpuSeconds() * 1e6 / answers.transfers);
         put(row, Warmth.JIT_PERCENT, 100 * usage.jitCpuSeconds() / usage.ownCpuSeconds());
-        put(row, "diskbytes", usage.writtenBytes() / paid);
+        put(row, "diskbytes", (double) usage.writtenBytes() / answers.transfers);
         put(row, "flushps", usage.flushes() / usage.seconds());
         put(row, "othercpu", (usage.machineCpuSeconds() - usage.ownCpuSeconds()) / usage.seconds());
         return row;

@@ -19,7 +19,7 @@ class RatioTableTest {
         add("a", "paxos-sql", 64, 400, 200, 800, 9999);
         add("b", "paxos-sql", 64, 9999);
 
-        assertEquals(List.of("| paxos-sql / postgresql | transfers/s | 64 | 3 | 2.00 (1.50-3.00) |"), ratios());
+        assertEquals(List.of("| paxos-sql / postgresql | transfers/s | 64 | **2.00** |"), ratios());
     }
 
     @Test
@@ -27,7 +27,7 @@ class RatioTableTest {
         add("a", "postgresql", 1, 1000);
         add("a", "paxos-jdbc", 1, 2000);
 
-        assertEquals(List.of("| paxos-jdbc / postgresql | p50 latency | 1 | 1 | 0.50 (0.50-0.50) |"), ratios());
+        assertEquals(List.of("| paxos-jdbc / postgresql | p50 latency | 1 | **0.50** |"), ratios());
     }
 
     @Test
@@ -36,8 +36,7 @@ class RatioTableTest {
         add("a", "paxos-sql@allinone+hot", 64, 900);
 
         assertEquals(
-                List.of("| paxos-sql@allinone+hot / paxos-sql@allinone | transfers/s | 64 | 1 | 0.90 (0.90-0.90) |"),
-                ratios());
+                List.of("| paxos-sql@allinone+hot / paxos-sql@allinone | transfers/s | 64 | **0.90** |"), ratios());
     }
 
     private void add(String run, String variant, int clients, double... ratePerRound) {
@@ -54,7 +53,7 @@ class RatioTableTest {
 
     private List<String> ratios() {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        RatioTable.print(rows, new PrintStream(out, true, StandardCharsets.UTF_8));
+        RatioTable.print(rows, "postgresql", new PrintStream(out, true, StandardCharsets.UTF_8));
         return out.toString(StandardCharsets.UTF_8)
                 .lines()
                 .filter(line -> line.contains(" / "))

@@ -23,7 +23,7 @@ final class LayerTables {
                 String why = "gave up at `" + rounds.text("step") + "`: "
                         + rounds.text("gaveup").replace('_', ' ');
                 table.add(Variant.title(variant), why.replaceFirst("\\. .*", ""), "", "", "", "");
-            } else if (rounds.text("step").equals("all") && !variant.contains(PreviousRelease.OPTION)) {
+            } else if (rounds.text("step").equals("all")) {
                 Rounds warm = published.rounds("groups", variant, "all");
                 table.add(
                         Variant.title(variant),
@@ -64,7 +64,7 @@ final class LayerTables {
     }
 
     List<String> ranges() throws IOException {
-        return transfers("ranges", "etcd", "paxos-ranges", "paxos-ranges+add");
+        return transfers("ranges", "etcd", "paxos-ranges", "paxos-ranges:add=true");
     }
 
     private List<String> transfers(String part, String peer, String... variants) throws IOException {
@@ -78,16 +78,16 @@ final class LayerTables {
             table.add(
                     Variant.title(variant),
                     rate(many),
-                    many.ratioText(peerMany, key("transfersps")),
+                    many.ratioOfMeans(peerMany, key("transfersps")),
                     latency(one),
-                    one.ratioText(peerOne, key("p50us")));
+                    one.medianRatio(peerOne, key("p50us")));
         }
         table.add(Variant.title(peer), rate(peerMany), "", latency(peerOne), "");
         return table.lines();
     }
 
     private static String rate(Rounds rounds) {
-        return format("%,.0f", rounds.median("transfersps"));
+        return format("%,.0f", rounds.mean(key("transfersps")));
     }
 
     private static String latency(Rounds rounds) {

@@ -10,26 +10,26 @@ import java.util.Map;
 import peerbench.Rounds.Figure;
 import peerbench.ThreadTimes.Job;
 
-/** The published tables about one replicated log. */
+/** The published tables about one replicated log that is warm. */
 final class LogTables {
     static final String REMOTE = "paxos";
     static final String EMBEDDED = "paxos@embedded";
-    static final Figure RATE = key("ops");
-    static final Figure P50 = key("p50us");
+    static final String JGROUPS = "jgroups@embedded";
 
-    private static final String LESS_INLINING = "paxos:inline=60@embedded";
+    /** Polls while it is idle, which would disturb the others. It therefore runs after them, and not in turn. */
     private static final String AERON = "aeron:sync=1";
+
+    static final List<String> IDLE_PEERS = List.of("jraft", "ratis", "etcd");
+    static final List<String> REMOTE_PEERS = List.of(AERON, "jraft", "ratis", "etcd");
+
+    private static final Figure RATE = key("ops");
+    private static final Figure P50 = key("p50us");
+    private static final Figure CPU = key("cpuusop");
+    private static final String CONTROL = "paxos:" + ControlTable.CONTROL;
+    private static final String LESS_INLINING = "paxos:inline=60@embedded";
     private static final String IDEAL = "ideal@embedded";
     private static final String INLINE = "ideal:log=inline@embedded";
-    private static final String JGROUPS = "jgroups@embedded";
-    private static final List<String> REMOTE_PEERS = List.of(AERON, "jraft", "etcd");
-    private static final List<String> FAILOVER_PEERS = List.of("etcd:connect=any", "zookeeper:connect=any");
-    private static final Map<String, String> NAMES = Map.of(
-            "aeron", "Aeron Cluster",
-            "jraft", "SOFAJRaft",
-            "jgroups", "jgroups-raft",
-            "zookeeper", "ZooKeeper",
-            "etcd", "etcd");
+    private static final String MICRORAFT = "microraft:store=sqlite@allinone";
 
     private final Published published;
 
@@ -38,97 +38,74 @@ final class LogTables {
     }
 
     /** Returns the CPU time of the replicas per operation, without that of the JIT compilers. */
-    static double cpu(Map<String, String> row) {
-        return key("cpuusop").applyAsDouble(row) - key(Job.JIT.key()).applyAsDouble(row);
+    private static double cpu(Map<String, String> row) {
+        return CPU.applyAsDouble(row) - key(Job.JIT.key()).applyAsDouble(row);
     }
 
     private Rounds rounds(String variant, String step) throws IOException {
-        String part = step.equals("failover") || step.equals("recovery")
-                ? "failures"
-                : variant.endsWith("@embedded") ? "embedded" : "remote";
-        return published.rounds(part, variant, step);
+        return published.rounds(Variant.parse(variant).localLoad() ? "embedded" : "remote", variant, step);
     }
 
-    List<String> summary() throws IOException {
-        MarkdownTable table = new MarkdownTable("measurement", "Multipaxos", "best peer");
-        Figure p50 = row -> P50.applyAsDouble(row) / 1e3;
-        Figure start = row -> key("freshms").applyAsDouble(row) / 1e3;
-        List<String> embedded = List.of(JGROUPS);
-        best(table, "writes per second, from a remote client", "w512", RATE, "%,.0f", REMOTE, REMOTE_PEERS);
-        best(table, "writes per second, in the leader's process", "w512", RATE, "%,.0f", EMBEDDED, embedded);
-        best(table, "median latency of a write, from a remote client", "w1", p50, "%.2f ms", REMOTE, REMOTE_PEERS);
-        best(table, "median latency of a write, in the leader's process", "w1", p50, "%.2f ms", EMBEDDED, embedded);
-        best(table, "pause after the leader is killed", "failover", key("gapms"), "%,.0f ms", REMOTE, FAILOVER_PEERS);
-        best(
-                table,
-                "start of a new cluster until its first write",
-                "failover",
-                start,
-                "%.1f s",
-                REMOTE,
-                FAILOVER_PEERS);
-        return table.lines();
-    }
-
-    /** Adds a row with the best of the peers, which has the highest rate or the shortest time. */
-    private void best(
-            MarkdownTable table,
-            String title,
-            String step,
-            Figure figure,
-            String pattern,
-            String own,
-            List<String> peers)
-            throws IOException {
-        String bestPeer = null;
-        double best = 0;
-        for (String peer : peers) {
-            double median = rounds(peer, step).median(figure);
-            if (bestPeer == null || (figure.equals(RATE) ? median > best : median < best)) {
-                bestPeer = NAMES.get(Variant.parse(peer).peer());
-                best = median;
-            }
-        }
-        table.add(
-                title,
-                format(pattern, rounds(own, step).median(figure)),
-                format(pattern, best) + " (" + bestPeer + ")");
+    /** Returns the name of a variant without its topology. */
+    static String title(String variant) {
+        return Variant.title(variant.replaceFirst("@.*", ""));
     }
 
     List<String> warmUp() throws IOException {
         MarkdownTable table = new MarkdownTable(
-                "system", "seconds until warm", "CPU seconds for JIT compilation", "of which C2", "writes/s when warm");
-        for (String variant : List.of(REMOTE, "ideal", AERON, "jraft", EMBEDDED, LESS_INLINING, IDEAL, JGROUPS)) {
+                "system",
+                "seconds until warm",
+                "CPU seconds until warm",
+                "of which JIT compilation",
+                "writes/s when warm");
+        for (String variant :
+                List.of(REMOTE, CONTROL, "ideal", AERON, "jraft", "ratis", EMBEDDED, LESS_INLINING, IDEAL, JGROUPS)) {
             Rounds rounds = rounds(variant, "warmup");
             table.add(
                     Variant.title(variant),
                     format("%.0f", rounds.median("ms") / 1e3),
+                    format("%.0f", rounds.median("cpuseconds")),
                     format("%.0f", rounds.median("jitseconds")),
-                    format("%.0f", rounds.median("c2seconds")),
                     format("%,.0f", rounds(variant, "w512").median(RATE)));
         }
         return table.lines();
     }
 
+    List<String> idle() throws IOException {
+        MarkdownTable table = new MarkdownTable("system", "CPU of a member, % of a core");
+        List<String> variants = new ArrayList<>(List.of(REMOTE, CONTROL));
+        variants.addAll(IDLE_PEERS);
+        for (String variant : variants) {
+            table.add(
+                    Variant.title(variant),
+                    format("%.1f", rounds(variant, "idle").median(Steps.CORE_PERCENT)));
+        }
+        return table.lines();
+    }
+
     List<String> ratios() throws IOException {
-        MarkdownTable table = new MarkdownTable("measurement", "compared with", "ratio (quartiles)");
-        compare(table, "writes/s, remote", "w512", RATE, REMOTE, "ideal", AERON, "jraft", "etcd");
-        compare(table, "writes/s, embedded", "w512", RATE, EMBEDDED, IDEAL, JGROUPS);
-        compare(table, "p50 of one write at a time, remote", "w1", P50, REMOTE, "ideal", AERON, "jraft", "etcd");
-        compare(table, "p50 of one write at a time, embedded", "w1", P50, EMBEDDED, IDEAL, INLINE, JGROUPS);
-        compare(table, "CPU for one write at a time, embedded", "w1", LogTables::cpu, EMBEDDED, IDEAL, INLINE, JGROUPS);
-        compare(table, "linearizable reads/s, embedded", "r64", RATE, EMBEDDED, JGROUPS);
+        MarkdownTable table = new MarkdownTable("measurement", "compared with", "ratio (95 % interval)");
+        String[] remote = {CONTROL, "ideal", AERON, "jraft", "ratis", "etcd"};
+        compare(table, "writes/s, remote", "w512", RATE, REMOTE, remote);
+        compare(table, "writes/s, embedded", "w512", RATE, EMBEDDED, IDEAL, JGROUPS, MICRORAFT);
+        compare(table, "p50 of one write at a time, remote", "w1", P50, REMOTE, remote);
+        compare(table, "p50 of one write at a time, embedded", "w1", P50, EMBEDDED, IDEAL, INLINE, JGROUPS, MICRORAFT);
+        compare(table, "CPU for one write at a time, embedded", "w1", CPU, EMBEDDED, IDEAL, INLINE, JGROUPS);
+        compare(table, "linearizable reads/s, embedded", "r64", RATE, EMBEDDED, "ideal:log=none@embedded");
         compare(table, "lease reads/s, embedded", "r64", RATE, "paxos:lease=true@embedded", JGROUPS);
         return table.lines();
     }
 
     private void compare(MarkdownTable table, String title, String step, Figure figure, String own, String... others)
             throws IOException {
+        Rounds above = rounds(own, step + Slices.SUFFIX);
         for (String other : others) {
+            Rounds below = rounds(other, step + Slices.SUFFIX);
+            Ratio ratio = figure.equals(P50) ? above.medianRatio(below, figure) : above.ratioOfMeans(below, figure);
             table.add(
                     other.equals(others[0]) ? title : "",
-                    Variant.title(other.replace("@embedded", "")),
-                    rounds(own, step).ratioText(rounds(other, step), figure));
+                    title(other),
+                    other.equals(AERON) ? new Ratio(ratio.value(), Double.NaN, Double.NaN) : ratio);
         }
     }
 
@@ -143,7 +120,8 @@ final class LogTables {
                 "CPU µs",
                 "allocated B",
                 "fsyncs on the loop");
-        for (String variant : List.of(REMOTE, "ideal", AERON, "jraft", "etcd", EMBEDDED, IDEAL, JGROUPS)) {
+        for (String variant :
+                List.of(REMOTE, "ideal", AERON, "jraft", "ratis", "etcd", EMBEDDED, IDEAL, JGROUPS, MICRORAFT)) {
             Rounds busy = rounds(variant, "w512");
             Rounds single = rounds(variant, "w1");
             table.add(
@@ -164,30 +142,6 @@ final class LogTables {
 
     private static String latency(Rounds rounds) {
         return format("%.2f / %.1f", rounds.median(P50) / 1e3, rounds.median("p99us") / 1e3);
-    }
-
-    List<String> failures() throws IOException {
-        MarkdownTable table = new MarkdownTable(
-                "system",
-                "pause after `kill -9` of the leader, ms",
-                "start of a new cluster until its first write, ms");
-        List<String> variants = new ArrayList<>(List.of(REMOTE, "paxos:cds=true"));
-        variants.addAll(FAILOVER_PEERS);
-        for (String variant : variants) {
-            Rounds rounds = rounds(variant, "failover");
-            table.add(Variant.title(variant), range(rounds, "gapms"), range(rounds, "freshms"));
-        }
-        List<String> lines = new ArrayList<>(table.lines());
-        Rounds restart = rounds(REMOTE, "recovery");
-        lines.add("");
-        lines.add(format(
-                "After all members were killed with %,.0f commands in the log, the restart took %.1f s until the first write.",
-                restart.median("count"), restart.median("ms") / 1e3));
-        return lines;
-    }
-
-    private static String range(Rounds rounds, String key) {
-        return format("%,.0f (%,.0f–%,.0f)", rounds.median(key), rounds.min(key), rounds.max(key));
     }
 
     List<String> profile() throws IOException {

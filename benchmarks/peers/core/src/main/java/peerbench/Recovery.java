@@ -24,9 +24,7 @@ final class Recovery extends Measurement {
             Map<String, String> fill = cluster.loader.ask("fill " + count + " 512", 900);
             cluster.killAll();
             long bytes = cluster.dataBytes();
-            // Some systems refuse to start while the killed process still looks alive. The variants of those systems
-            // set pause=SECONDS to wait longer before the restart.
-            Thread.sleep(cluster.env.number("pause", 2) * 1000L);
+            cluster.pause();
             double millis = cluster.startUntilFirstWrite(300);
             double readBytes = readBytes(cluster) - freshReadBytes;
             Map<String, String> row = row(cluster, "recovery", round);

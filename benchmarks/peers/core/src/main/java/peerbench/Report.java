@@ -18,24 +18,29 @@ final class Report {
         Published published = new Published(checkout.resolve("benchmarks/published"));
         LogTables log = new LogTables(published);
         LayerTables layers = new LayerTables(published);
-        update(checkout.resolve("README.md"), Map.of("summary", log.summary()));
+        StartTables starts = new StartTables(published);
+        Path performance = checkout.resolve("docs/performance.md");
+        update(checkout.resolve("README.md"), Map.of("summary", SummaryTable.lines(published)));
+        update(performance, Map.of("minute", starts.minute(), "start", starts.start(), "failures", starts.failures()));
         update(
-                checkout.resolve("docs/performance.md"),
+                performance,
                 Map.of(
-                        "summary", log.summary(),
                         "run", published.lines("run"),
                         "warmup", log.warmUp(),
                         "ratios", log.ratios(),
                         "writes", log.writes(),
-                        "failures", log.failures(),
                         "links", LinksTable.lines(published.rows("links")),
                         "fleet", FleetTable.lines(published.rows("fleet")),
-                        "idle", published.lines("idle"),
+                        "idle", log.idle(),
+                        "wakeups", published.lines("idle"),
                         "profile", log.profile()));
         update(checkout.resolve("benchmarks/groups/README.md"), Map.of("busy", layers.busy(), "idle", layers.idle()));
         update(checkout.resolve("benchmarks/sql/README.md"), Map.of("transfers", layers.sql()));
         update(checkout.resolve("benchmarks/ranges/README.md"), Map.of("transfers", layers.ranges()));
-        new PreviousRelease(published).table().print(System.out);
+        ControlTable.of(published.rows("remote").stream()
+                        .filter(row -> row.get("variant").startsWith(LogTables.REMOTE))
+                        .toList())
+                .print(System.out);
     }
 
     private static void update(Path page, Map<String, List<String>> tables) throws IOException {

@@ -2,9 +2,11 @@ package peerbench;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
@@ -45,7 +47,7 @@ record Rounds(List<Map<String, String>> rows) {
     }
 
     double median(Figure figure) {
-        return quantile(sorted(figure), 0.5);
+        return median(sorted(figure));
     }
 
     double median(String key) {
@@ -60,30 +62,39 @@ record Rounds(List<Map<String, String>> rows) {
         return sorted(key(key))[rows.size() - 1];
     }
 
-    /** Formats the median of the ratios to another variant, and their quartiles if there are several rounds. */
-    String ratioText(Rounds other, Figure figure) {
-        double[] ratios = ratiosTo(other, figure);
-        String median = MarkdownTable.format("**%.2f**", quantile(ratios, 0.5));
-        return ratios.length == 1
-                ? median
-                : median + MarkdownTable.format(" (%.2f–%.2f)", quantile(ratios, 0.25), quantile(ratios, 0.75));
+    double mean(Figure figure) {
+        return rows.stream().mapToDouble(figure).average().orElseThrow();
     }
 
-    /** Divides the figure of each round by the other variant's figure in the same round, and sorts the ratios. */
-    double[] ratiosTo(Rounds other, Figure figure) {
-        return rows.stream()
-                .flatMapToDouble(row -> other.rows.stream()
-                        .filter(paired -> paired.get("round").equals(row.get("round")))
-                        .mapToDouble(paired -> figure.applyAsDouble(row) / figure.applyAsDouble(paired)))
-                .sorted()
-                .toArray();
+    /** Compares a rate or a cost with that of another variant. See {@link Ratio#ofMeans}. */
+    Ratio ratioOfMeans(Rounds other, Figure figure) {
+        return Ratio.ofMeans(pairedWith(other, figure), other.pairedWith(this, figure));
     }
 
-    /** Returns a quantile of sorted values, interpolating between the two nearest values. */
-    static double quantile(double[] sorted, double fraction) {
-        double position = fraction * (sorted.length - 1);
-        int below = (int) Math.floor(position);
-        int above = (int) Math.ceil(position);
-        return sorted[below] + (position - below) * (sorted[above] - sorted[below]);
+    /** Compares a time with that of another variant. See {@link Ratio#median}. */
+    Ratio medianRatio(Rounds other, Figure figure) {
+        return Ratio.median(pairedWith(other, figure), other.pairedWith(this, figure));
+    }
+
+    boolean sharesRoundWith(Rounds other) {
+        return !Collections.disjoint(byRound().keySet(), other.byRound().keySet());
+    }
+
+    /** Returns the figures of the rounds that the other variant has too, in an order that is the same for both. */
+    private double[] pairedWith(Rounds other, Figure figure) {
+        Map<String, Map<String, String>> own = byRound();
+        own.keySet().retainAll(other.byRound().keySet());
+        return own.values().stream().mapToDouble(figure).toArray();
+    }
+
+    /** A file of results can hold several runs, so a round is identified together with its run. */
+    private Map<String, Map<String, String>> byRound() {
+        Map<String, Map<String, String>> rounds = new TreeMap<>();
+        rows.forEach(row -> rounds.put(row.get("run") + "/" + row.get("round"), row));
+        return rounds;
+    }
+
+    static double median(double[] sorted) {
+        return (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
     }
 }

@@ -35,6 +35,7 @@ final class RunningLoad {
     private volatile Throwable lastError;
     private volatile boolean unsupported;
     private volatile boolean stopped;
+    private volatile long submitted;
     private long since;
 
     /** The latencies of the responses in one interval, and the number of failed requests since the load started. */
@@ -81,6 +82,7 @@ final class RunningLoad {
             }
             try {
                 submit(step.isOpen() ? due : System.nanoTime());
+                submitted = request + 1;
             } catch (UnsupportedOperationException e) {
                 unsupported = true;
                 return;
@@ -141,6 +143,17 @@ final class RunningLoad {
     /** Lets the load run for the given time. Returns early if the system does not support this kind of request. */
     void run(double seconds) throws InterruptedException {
         thread.join(Math.max(1, (long) (seconds * 1e3)));
+    }
+
+    long submitted() {
+        return submitted;
+    }
+
+    /** Lets the load run until it has submitted the given number of requests, or has ended. */
+    void awaitSubmitted(long requests) throws InterruptedException {
+        while (submitted < requests && thread.isAlive()) {
+            thread.join(1);
+        }
     }
 
     boolean isUnsupported() {

@@ -52,6 +52,9 @@ final class Table {
         Map<String, Rounds> loads = new TreeMap<>();
         Map<String, Rounds> times = new TreeMap<>();
         for (Map<String, String> row : rows) {
+            if (row.get("step").endsWith(Slices.SUFFIX)) {
+                continue;
+            }
             String key = row.get("step") + "|" + payload(row) + "|" + row.get("variant");
             Map<String, Rounds> table = row.containsKey("ops") ? loads : times;
             table.computeIfAbsent(key, k -> new Rounds(new ArrayList<>()))
@@ -60,6 +63,7 @@ final class Table {
         }
         MarkdownTable.of(LOADS, loads.values()).withDashes().print(out);
         MarkdownTable.of(TIMES, times.values()).print(out);
+        ControlTable.of(rows).print(out);
     }
 
     private static String payload(Map<String, String> row) {
@@ -79,8 +83,10 @@ final class Table {
                 format(
                         "%.0f s of CPU time, %.0f s of it for JIT compilation",
                         rounds.median("cpuseconds"), rounds.median("jitseconds"));
-            default ->
+            case "failover" ->
                 format("longest gap %.0f ms, empty start %.0f ms", rounds.median("gapms"), rounds.median("freshms"));
+            case "idle" -> format("%.1f %% of a core for each replica", rounds.median(Steps.CORE_PERCENT));
+            default -> "";
         };
     }
 }

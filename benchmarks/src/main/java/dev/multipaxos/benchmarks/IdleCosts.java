@@ -25,25 +25,6 @@ import java.util.stream.Stream;
  */
 public final class IdleCosts {
 
-    /** The totals of some processes. The JVM's own threads are left out, because they do not depend on the library. */
-    private record Usage(long wakeUps, long cpuNanos) {
-        static Usage of(List<Process> processes) throws IOException {
-            long wakeUps = 0;
-            long cpuNanos = 0;
-            for (Process process : processes) {
-                try (Stream<Path> threads = Files.list(Path.of("/proc/" + process.pid() + "/task"))) {
-                    for (Path thread : threads.toList()) {
-                        if (Files.readString(thread.resolve("comm")).startsWith("paxos")) {
-                            wakeUps += Long.parseLong(line(thread.resolve("status"), "voluntary_ctxt", 0)[1]);
-                            cpuNanos += Long.parseLong(line(thread.resolve("schedstat"), "", 0)[0]);
-                        }
-                    }
-                }
-            }
-            return new Usage(wakeUps, cpuNanos);
-        }
-    }
-
     private IdleCosts() {}
 
     /**
@@ -72,25 +53,24 @@ public final class IdleCosts {
                 awaitReady(member);
             }
             Thread.sleep(seconds * 1_000L);
-            Usage before = Usage.of(members);
+            long before = wakeUps(members);
             long segments = segments();
             Thread.sleep(seconds * 1_000L);
             segments = segments() - segments;
-            Usage after = Usage.of(members);
+            long after = wakeUps(members);
 
             client.add(start(directory, addresses, 0));
             awaitReady(client.get(0));
             Thread.sleep(2_000);
-            Usage clientBefore = Usage.of(client);
+            long clientBefore = wakeUps(client);
             Thread.sleep(seconds * 1_000L);
             System.out.printf(
-                    "%d members: %.0f wake-ups/s and %.2f %% of a core each, %d packets/s together;"
+                    "%d members: %.0f wake-ups/s each, %d packets/s together;"
                             + " a client with one watch: %.1f wake-ups/s%n",
                     count,
-                    (double) (after.wakeUps() - before.wakeUps()) / count / seconds,
-                    (after.cpuNanos() - before.cpuNanos()) / 1e7 / count / seconds,
+                    (double) (after - before) / count / seconds,
                     segments / seconds,
-                    (double) (Usage.of(client).wakeUps() - clientBefore.wakeUps()) / seconds);
+                    (double) (wakeUps(client) - clientBefore) / seconds);
         } finally {
             members.addAll(client);
             for (Process process : members) {
@@ -98,6 +78,21 @@ public final class IdleCosts {
             }
             Scratch.delete(directory);
         }
+    }
+
+    /** Leaves out the JVM's own threads, because they do not depend on the library. */
+    private static long wakeUps(List<Process> processes) throws IOException {
+        long wakeUps = 0;
+        for (Process process : processes) {
+            try (Stream<Path> threads = Files.list(Path.of("/proc/" + process.pid() + "/task"))) {
+                for (Path thread : threads.toList()) {
+                    if (Files.readString(thread.resolve("comm")).startsWith("paxos")) {
+                        wakeUps += Long.parseLong(line(thread.resolve("status"), "voluntary_ctxt", 0)[1]);
+                    }
+                }
+            }
+        }
+        return wakeUps;
     }
 
     private static Process start(Path directory, String addresses, int id) throws IOException {
