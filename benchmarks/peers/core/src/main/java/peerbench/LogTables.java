@@ -15,11 +15,11 @@ final class LogTables {
     static final String REMOTE = "paxos";
     static final String EMBEDDED = "paxos@embedded";
     static final String JGROUPS = "jgroups@embedded";
+    static final String MICRORAFT = "microraft:store=sqlite@allinone";
 
     /** Polls while it is idle, which would disturb the others. It therefore runs after them, and not in turn. */
     private static final String AERON = "aeron:sync=1";
 
-    static final List<String> IDLE_PEERS = List.of("jraft", "ratis", "etcd");
     static final List<String> REMOTE_PEERS = List.of(AERON, "jraft", "ratis", "etcd");
 
     private static final Figure RATE = key("ops");
@@ -29,7 +29,6 @@ final class LogTables {
     private static final String LESS_INLINING = "paxos:inline=60@embedded";
     private static final String IDEAL = "ideal@embedded";
     private static final String INLINE = "ideal:log=inline@embedded";
-    private static final String MICRORAFT = "microraft:store=sqlite@allinone";
 
     private final Published published;
 
@@ -73,9 +72,7 @@ final class LogTables {
 
     List<String> idle() throws IOException {
         MarkdownTable table = new MarkdownTable("system", "CPU of a member, % of a core");
-        List<String> variants = new ArrayList<>(List.of(REMOTE, CONTROL));
-        variants.addAll(IDLE_PEERS);
-        for (String variant : variants) {
+        for (String variant : List.of(REMOTE, CONTROL, "jraft", "ratis", "etcd")) {
             table.add(
                     Variant.title(variant),
                     format("%.1f", rounds(variant, "idle").median(Steps.CORE_PERCENT)));

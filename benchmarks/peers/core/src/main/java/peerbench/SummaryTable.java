@@ -16,6 +16,7 @@ final class SummaryTable {
             "aeron", "Aeron Cluster",
             "jraft", "SOFAJRaft",
             "jgroups", "jgroups-raft",
+            "microraft", "MicroRaft, without a network",
             "ratis", "Apache Ratis",
             "zookeeper", "ZooKeeper",
             "etcd", "etcd");
@@ -38,10 +39,14 @@ final class SummaryTable {
                 new Source("minute", StartTables.LIGHT_LOAD, "p50us", 1e3, "%.1f ms"),
                 List.of(JGROUPS));
         summary.add(
-                "restart of one member until it serves", new Source("start", "restart", "ms", 1e3, "%.1f s"), starters);
+                "CPU of a member in that minute, as a share of a core",
+                new Source("minute", StartTables.LIGHT_LOAD, Steps.CORE_PERCENT, 1, "%.1f %%"),
+                List.of(JGROUPS));
+        summary.add(
+                "restart of one member until it serves", new Source("start", "restart", "ms", 1e3, "%.2f s"), starters);
         summary.add(
                 "start of a new cluster until its first write",
-                new Source("start", "start", "ms", 1e3, "%.1f s"),
+                new Source("start", "start", "ms", 1e3, "%.2f s"),
                 starters);
         summary.add(
                 "pause after the leader is killed",
@@ -52,13 +57,9 @@ final class SummaryTable {
                 new Source("remote", "w512", "ops", 1, "%,.0f"),
                 REMOTE_PEERS);
         summary.add(
-                "CPU time of the JIT compilers until then",
-                new Source("remote", "warmup", "jitseconds", 1, "%.0f s"),
-                REMOTE_PEERS);
-        summary.add(
-                "CPU of an idle member, when warm",
-                new Source("remote", "idle", Steps.CORE_PERCENT, 1, "%.1f %% of a core"),
-                LogTables.IDLE_PEERS);
+                "median latency of a write in the leader's process, when warm",
+                new Source("embedded", "w1", "p50us", 1e3, "%.2f ms"),
+                List.of(JGROUPS, LogTables.MICRORAFT));
         return summary.table.lines();
     }
 
@@ -71,9 +72,12 @@ final class SummaryTable {
                 best = peer;
             }
         }
-        String own = peers.contains(JGROUPS)
-                ? text(source, EMBEDDED) + ", or " + text(source, StartTables.AOT) + " with an AOT cache"
-                : text(source, REMOTE);
+        String own = switch (source.part) {
+            case "start", "minute" ->
+                text(source, EMBEDDED) + ", or " + text(source, StartTables.AOT) + " with an AOT cache";
+            case "embedded" -> text(source, EMBEDDED);
+            default -> text(source, REMOTE);
+        };
         table.add(
                 title,
                 own,
