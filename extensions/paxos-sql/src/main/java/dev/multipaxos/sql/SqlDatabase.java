@@ -58,6 +58,12 @@ public final class SqlDatabase implements AutoCloseable {
 
     /**
      * Creates a builder for a member.
+     *
+     * <p>Only the user that runs the member can access the directory {@code sql} and its files. A member also applies
+     * these permissions to an existing directory when it starts. SQLite's temporary files go into that directory too:
+     * the library sets {@code PRAGMA temp_store_directory}, unless the application has already set it. That setting
+     * applies to the whole process, so other SQLite databases in the process use the same temporary directory.
+     *
      * @param directory the member's data directory; the log is stored in its subdirectory {@code log}, and the database
      *     in {@code sql}
      */
@@ -70,6 +76,11 @@ public final class SqlDatabase implements AutoCloseable {
      * transaction takes the database's only write lock at its first statement, and holds the lock until the function
      * returns. If the leader changes meanwhile and the results that the function has seen are no longer valid, the
      * function runs again.
+     *
+     * <p>After a leader change, the library first runs the transaction's earlier statements on the new leader. If their
+     * results are the same, the function continues. The next writer starts as soon as a transaction asks to commit,
+     * without waiting for that commit to be replicated. The function may therefore see changes that a leader failure
+     * can still undo, so do not rely on what it has read until this method returns or throws.
      *
      * @param transaction reads and writes the database; it may run several times
      * @param <T> the result type
@@ -86,6 +97,11 @@ public final class SqlDatabase implements AutoCloseable {
     /**
      * Runs a read-only function on the calling thread, so a long query does not block other operations. The function
      * sees a consistent snapshot.
+     *
+     * <p>Members apply a large or slow transaction in the background, and reads see the earlier state until it commits.
+     * A read may wait for the commit itself, or for a follower that is behind the leader. A {@link Consistency#LOCAL}
+     * read waits for neither.
+     *
      * @param consistency the required read consistency; {@link Consistency#LOCAL} needs no other member
      * @param query the function that reads the database
      * @param <T> the result type
@@ -124,6 +140,10 @@ public final class SqlDatabase implements AutoCloseable {
      * Applies a migration, unless a migration with this id was already applied. Call this method at every start, on
      * every member, for all migrations in their original order. A migration is one transaction, and may change both the
      * schema and rows. Scripts may contain comments, pragmas, and their own {@code BEGIN} and {@code COMMIT}.
+     *
+     * <p>SQLite cannot turn foreign keys on or off inside a transaction, so {@code PRAGMA foreign_keys} applies to the
+     * whole migration. A migration that turns them off for some statements and leaves them on for others that change
+     * rows is refused; split it in two. The database keeps the text of each migration, to detect a changed one.
      *
      * <p>This method waits for the cluster without a time limit, so members can start in any order. An interrupt or
      * {@link #close} ends the wait with a {@link dev.multipaxos.PaxosException}.
@@ -260,7 +280,7 @@ public final class SqlDatabase implements AutoCloseable {
         machine.close();
     }
 
-    /** Configures a member. Either {@link #member} or {@link #join} is required. */
+    /** Configures a member. One of {@link #cluster}, {@link #member} and {@link #join} is required. */
     public static final class Builder {
         private final SqlStateMachine machine;
         private final PaxosNode.Builder<Request, Reply> node;
@@ -327,8 +347,13 @@ public final class SqlDatabase implements AutoCloseable {
         /**
          * Sets how long a transaction may hold the write lock without running a statement, while this member leads.
          * After that, it is rolled back as soon as another transaction waits for the lock, and otherwise after 10
-         * minutes. If a client goes silent without closing its connection, other writers wait this long. The default is
-         * 10 s.
+         * minutes or this timeout, whichever is longer. Meanwhile the leader cannot trim its log or shrink its files.
+         * The default is 10 s.
+         *
+         * <p>When a caller's process exits or its connection closes, the member at once rolls back its transaction,
+         * stops its statement and closes its result sets. If a client goes silent without closing its connection, other
+         * writers wait for this timeout. A transaction that loses the lock before it has written can still continue
+         * later, provided that the results of its reads have not changed.
          *
          * @param timeout from 1 ms to 1 day
          */

@@ -3,7 +3,6 @@ package dev.multipaxos.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Consistency;
-import dev.multipaxos.Membership;
 import dev.multipaxos.fixtures.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -52,10 +51,13 @@ class GuideTest {
     void the_examples_in_the_guide_work(@TempDir Path directory) throws IOException {
         int port = Ports.free(1)[0];
         String address = "127.0.0.1:" + port;
-        int id = 1;
-        Membership members = Membership.of("1=" + address);
-        SqlDatabase database =
-                SqlDatabase.builder(directory).member(id, members).start();
+        List<String> addresses = List.of(address);
+        String ownAddress = address;
+        boolean firstStart = true;
+        SqlDatabase database = SqlDatabase.builder(directory)
+                .cluster("bank", addresses, ownAddress)
+                .node(node -> node.allowBootstrap(firstStart))
+                .start();
         try (database) {
             database.migrate(
                     "001-accounts",
