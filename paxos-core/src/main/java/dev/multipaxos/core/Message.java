@@ -139,7 +139,7 @@ public sealed interface Message {
             handler.onPrepare(from, this, effects);
         }
 
-        // A start calls this, and the generated method would keep the class loader (docs/decisions/0099).
+        // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
         @Override
         public boolean equals(@Nullable Object other) {
             return other instanceof Prepare that
@@ -243,7 +243,7 @@ public sealed interface Message {
             handler.onPromise(from, this, effects);
         }
 
-        // A start calls this, and the generated method would keep the class loader (docs/decisions/0099).
+        // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
         @Override
         public boolean equals(@Nullable Object other) {
             return other instanceof Promise that
@@ -273,7 +273,7 @@ public sealed interface Message {
      * @param chosen whether the sender knows that the value is chosen
      */
     record Entry(long slot, Ballot ballot, Value value, boolean chosen) {
-        // A start calls this, and the generated method would keep the class loader (docs/decisions/0099).
+        // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
         @Override
         public boolean equals(@Nullable Object other) {
             return other instanceof Entry that
@@ -327,7 +327,7 @@ public sealed interface Message {
             handler.onAccepted(from, this, effects);
         }
 
-        // A start calls this, and the generated method would keep the class loader (docs/decisions/0099).
+        // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
         @Override
         public boolean equals(@Nullable Object other) {
             return other instanceof Accepted that
@@ -421,7 +421,7 @@ public sealed interface Message {
             handler.onHolds(from, this, effects);
         }
 
-        // A start calls this, and the generated method would keep the class loader (docs/decisions/0099).
+        // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
         @Override
         public boolean equals(@Nullable Object other) {
             return other instanceof Holds that && upTo == that.upTo;

@@ -41,7 +41,7 @@ public record Quorums(int voters, int phase1, int phase2) {
         return new Quorums(voters, voters / 2 + 1, voters / 2 + 1);
     }
 
-    // A start calls this, and the generated method would keep the class loader (docs/decisions/0099).
+    // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof Quorums that && voters == that.voters && phase1 == that.phase1 && phase2 == that.phase2;

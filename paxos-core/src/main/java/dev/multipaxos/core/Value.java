@@ -35,7 +35,7 @@ public sealed interface Value {
             return commands.length();
         }
 
-        // A start calls this, and the generated method would keep the class loader (docs/decisions/0099).
+        // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
         @Override
         public boolean equals(@Nullable Object other) {
             return other instanceof Batch that && stampMillis == that.stampMillis && commands.equals(that.commands);

@@ -48,7 +48,7 @@ record VoterSet(long mask, Quorums quorums, List<Long> zones) {
         return Long.bitCount(votes & mask) >= quorums.phase2();
     }
 
-    // A start calls this, and the generated method would keep the class loader (docs/decisions/0099).
+    // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof VoterSet that

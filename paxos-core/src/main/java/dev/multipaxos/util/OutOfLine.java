@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs a large step without inlining, so that the JIT compiler compiles the step only once. Otherwise the compiler
  * inlines the entire path from the protocol to the socket into each method that may send a message. It then recompiles
- * all of those methods whenever a branch on that path is taken for the first time ({@code docs/decisions/0049}). A call
+ * all of those methods whenever a branch on that path is taken for the first time ({@code docs/decisions/0037}). A call
  * costs a few nanoseconds and a small object. Use this class for a step that takes microseconds, such as a turn or a
  * message, and for periodic work inside a hot method. Do not use it once per command of the log.
  */

@@ -108,7 +108,7 @@ public record BootstrapConfig(
             this(node, address, "");
         }
 
-        // A start calls this, and the generated method would keep the class loader (docs/decisions/0099).
+        // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
         @Override
         public boolean equals(@Nullable Object other) {
             return other instanceof InitialMember that
@@ -154,7 +154,7 @@ public record BootstrapConfig(
                 group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, members, origin, other);
     }
 
-    // A start calls this, and the generated method would keep the class loader (docs/decisions/0099).
+    // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof BootstrapConfig that

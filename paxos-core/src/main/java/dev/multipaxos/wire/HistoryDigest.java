@@ -44,7 +44,7 @@ public record HistoryDigest(long from, long upTo, long hash) {
         }
     }
 
-    // A start calls this, and the generated method would keep the class loader (docs/decisions/0099).
+    // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof HistoryDigest that && from == that.from && upTo == that.upTo && hash == that.hash;

@@ -182,7 +182,7 @@ public sealed interface ControlMessage {
             this(why, 0, false);
         }
 
-        // A start calls this, and the generated method would keep the class loader (docs/decisions/0099).
+        // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
         @Override
         public boolean equals(@Nullable Object other) {
             return other instanceof DiskFull that

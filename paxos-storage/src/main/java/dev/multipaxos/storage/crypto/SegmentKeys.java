@@ -74,7 +74,7 @@ public record SegmentKeys(
         return new SegmentKeys(source.getInt(), Encryption.read(source), Encryption.read(source));
     }
 
-    // A start calls this, and the generated method would keep the class loader (docs/decisions/0099).
+    // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof SegmentKeys that

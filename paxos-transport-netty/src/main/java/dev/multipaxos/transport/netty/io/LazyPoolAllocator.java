@@ -12,7 +12,7 @@ import org.slf4j.Logger;
 /**
  * Allocates unpooled buffers until there is enough traffic to need a pool, and pooled buffers afterwards. In Netty 4.2,
  * the first pooled buffer of a process initializes Flight Recorder, which can take longer than an election timeout. A
- * background thread therefore allocates that buffer, and a short-lived client never does ({@code docs/decisions/0099}).
+ * background thread therefore allocates that buffer, and a short-lived client never does ({@code docs/decisions/0037}).
  * Thread-safe.
  */
 final class LazyPoolAllocator extends AbstractByteBufAllocator {
