@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A state machine that responds to queries asynchronously, and that can send requests from any member to the state
- * machine on the leader. This needs feature level 8 (see {@code docs/guide/upgrading.md}). A node with such a state
+ * machine on the leader. This needs feature level 8 (see {@code docs/internals/wire.md}). A node with such a state
  * machine raises the cluster to that level once every member supports it.
  *
  * @param <C> the type of commands and requests

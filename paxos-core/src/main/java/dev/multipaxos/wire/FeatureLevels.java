@@ -8,7 +8,7 @@ import dev.multipaxos.wire.proto.CommonProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The feature levels that one member, or all members, support ({@code docs/guide/upgrading.md}). Each component of this
+ * The feature levels that one member, or all members, support ({@code docs/internals/wire.md}). Each component of this
  * record is a number that a newer release or a new setting may raise. Support for a number implies support for all
  * lower numbers, and 0 is the baseline that every version supports.
  *

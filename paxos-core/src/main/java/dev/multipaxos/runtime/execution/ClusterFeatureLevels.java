@@ -11,7 +11,7 @@ import java.util.List;
 /**
  * The feature levels that all members support, as recorded in the log. The levels are four numbers: the library's
  * level, the application's version, and the maximum sizes of a value and of a frame. They are part of the replicated
- * state and never decrease ({@code docs/guide/upgrading.md}). Written by the apply thread; any thread may read them.
+ * state and never decrease ({@code docs/internals/wire.md}). Written by the apply thread; any thread may read them.
  */
 public final class ClusterFeatureLevels {
 
