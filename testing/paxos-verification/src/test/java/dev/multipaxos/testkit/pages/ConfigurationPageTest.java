@@ -50,7 +50,8 @@ class ConfigurationPageTest {
 
     /** For each optional setting that has no default value, the text that the page shows as the default. */
     private static final Map<String, String> UNSET = Map.ofEntries(
-            Map.entry("bind", "the address in `member`"),
+            Map.entry("bind", "the node's own address"),
+            Map.entry("member", "none"),
             Map.entry("join", "none"),
             Map.entry("listener", "none"),
             Map.entry("requireMarker", "none"),
