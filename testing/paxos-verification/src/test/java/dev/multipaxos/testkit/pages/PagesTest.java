@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -28,6 +29,17 @@ class PagesTest {
 
     private static final Pattern FILE = Pattern.compile("\\*\\*\\[.*]\\((.+)\\)\\*\\*");
     private static final Pattern COMMAND = Pattern.compile("(?<![\\w/.-])bin/[a-z][\\w-]*");
+
+    /**
+     * An abbreviated or complete commit hash. Without the word "commit", it needs both a digit and a letter. The ids of
+     * storages and clusters have 16 digits, and the parts of a UUID adjoin a hyphen.
+     */
+    private static final Pattern COMMIT = Pattern.compile("\\b[Cc]ommit\\s+`?[0-9a-f]{7,40}\\b"
+            + "|(?<![\\w-])(?!ed25519)(?=[a-f]*\\d)(?=\\d*[a-f])(?:[0-9a-f]{7,12}|[0-9a-f]{40})(?![\\w-])");
+
+    /** A feature level with its number. A line break, or the target of a link, may separate the two. */
+    private static final Pattern LEVEL =
+            Pattern.compile("(?i)(?<!(?:isolation|compression)\\s)\\blevels?(?:]\\([^)]*\\))?\\s+\\d+");
 
     private final List<Page> pages = Page.all();
 
@@ -163,6 +175,54 @@ class PagesTest {
             }
         }
         assertThat(unknown).isEmpty();
+    }
+
+    /** Only the page on previews tells users about the library's past. */
+    @Test
+    void no_page_for_users_names_a_commit_or_a_feature_level() throws IOException {
+        List<Path> files =
+                pages.stream().map(Page::file).filter(PagesTest::isForUsers).toList();
+        List<String> named = new ArrayList<>();
+        for (Path file : files) {
+            commitsAndLevels(Files.readString(Page.ROOT.resolve(file))).forEach(name -> named.add(file + ": " + name));
+        }
+        assertThat(named).isEmpty();
+        assertThat(files).contains(Path.of("README.md"), Path.of("docs/guide/upgrading.md"));
+    }
+
+    @Test
+    void commits_and_feature_levels_are_told_from_similar_text() {
+        assertThat(List.of(
+                        "roll back to `21ce35a57`.",
+                        "since a9db4e1",
+                        "commit `8874611`",
+                        "tree/0123456789abcdef0123456789abcdef01234567",
+                        "Level 13 provides locks",
+                        "needs feature level\n13",
+                        "needs [feature level](wire.md#levels) 10"))
+                .allSatisfy(text -> assertThat(commitsAndLevels(text)).hasSize(1));
+        assertThat(commitsAndLevels("""
+                        storage f47503462dcad982, journal-0ad590232a9d4fef.log, 1048576 bytes, a defaced file,
+                        123e4567-e89b-12d3-a456-426614174abc, Ed25519 or ed25519, they commit 100 rows,
+                        a feature level, isolation level 8, compression level 3, multilevel 2
+                        """)).isEmpty();
+    }
+
+    private static boolean isForUsers(Path page) {
+        if (page.startsWith("docs/guide")) {
+            return !page.endsWith("previews.md");
+        }
+        return page.startsWith("examples")
+                || Stream.of("README.md", "CHANGELOG.md", "SECURITY.md", "docs/README.md", "docs/glossary.md")
+                        .map(Path::of)
+                        .anyMatch(page::equals);
+    }
+
+    private static List<String> commitsAndLevels(String text) {
+        return Stream.of(COMMIT, LEVEL)
+                .flatMap(pattern -> pattern.matcher(text).results())
+                .map(MatchResult::group)
+                .toList();
     }
 
     @Test
