@@ -46,7 +46,7 @@ public interface StorageKeys {
      * Reads keys from a UTF-8 text file with one key per line. A line has an id, followed by 32 random bytes in Base64
      * or as 64 hexadecimal digits. The id and the key are separated by spaces, {@code =} or {@code :}. The last line
      * specifies the key for new files. If that line is {@code plain}, new files are not encrypted. A {@code #} starts a
-     * comment.
+     * comment. The key may be quoted. The file may begin with a byte order mark, and may have any line endings.
      *
      * <p>The file is read every second, so an added line takes effect without a restart.
      *

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Measures the time that encryption adds per record. {@code docs/guide/encryption.md} has the figures. */
+/** Measures the time that encryption adds per record. {@code docs/performance.md} has the figures. */
 @EnabledIfSystemProperty(named = "encryption.cost", matches = "true")
 class EncryptionCostTest {
     private static final int ROUNDS = 3_000;
