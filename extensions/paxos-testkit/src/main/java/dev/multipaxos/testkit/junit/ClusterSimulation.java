@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The simulated cluster for one seed. A {@link ClusterTest} method receives it as a parameter. By default, the seed
- * selects one to five nodes and a few of the available faults.
+ * selects one to five nodes and at most five kinds of fault. A {@code @BeforeEach} method runs once for each seed, and
+ * can receive the same instance.
  *
  * <p>Not thread-safe.
  */
@@ -52,6 +53,15 @@ public final class ClusterSimulation {
     /**
      * Simulates hosts that run many groups, instead of one group of standalone nodes. See {@link
      * SimulationConfig#withGroups}.
+     *
+     * <p>Each group has its own clients and its own history, and a failure message ends with the name of the group.
+     * Besides crashes, power losses, partitions and disk faults, a seed may move, resize or remove groups, and add or
+     * retire hosts. {@link #nodes} sets the number of initial hosts.
+     *
+     * <p>A simulated host does not run the application's code that creates, moves or calls groups, nor its {@code
+     * HostListener}. Wiped or copied disks and rolling upgrades are not simulated on hosts. Each replica of a stored
+     * type gets its own directory, so the simulation passes even if the factory omits the store number from its file
+     * names.
      *
      * @param fewest the minimum number of groups, at least 1
      * @param most the maximum number of groups, at most 10,000

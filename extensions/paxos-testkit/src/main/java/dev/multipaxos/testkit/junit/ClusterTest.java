@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * appears with most seeds.
  *
  * <p>The following properties override the annotation. They are JUnit configuration parameters, so by default you can
- * set them as system properties:
+ * set them as system properties, or in {@code junit-platform.properties}:
  *
  * <table> <caption>Properties</caption> <tr><td>{@code multipaxos.simulation.seed}<td>the only seed to run. The test
  * prints the seed's scenario. If the run fails, the test also prints the last events. <tr><td>{@code

@@ -7,6 +7,41 @@ import org.jspecify.annotations.Nullable;
 /**
  * The location in which one simulated state machine stores its files. It is intended for a {@link
  * dev.multipaxos.DurableStateMachine}, whose state survives a restart of the node.
+ *
+ * <p>The simulation injects these events:
+ *
+ * <ul>
+ *   <li><b>The process ends.</b> The next start finds all files as they were at that moment, which may be in the middle
+ *       of a slot or of {@code install}. The effects of the state machine's {@code close()} are included only if it is
+ *       {@link AutoCloseable} and the node shut down cleanly.
+ *   <li><b>The power fails.</b> The next start finds all files as they were at some moment between the last increase of
+ *       {@code durableSlot} and the failure.
+ *   <li><b>The store is lost</b> ({@code Fault.WIPED_DISK}). The next start finds no files. This happens only if {@code
+ *       open} returns {@code LOST} for an empty store, which tells the node to recover the state from its log or from
+ *       other members.
+ * </ul>
+ *
+ * <p>An old copy of a disk ({@code Fault.OLD_DISK}) is not simulated for a state machine with its own store.
+ *
+ * <p>From its first command on, every seed tests process exits and power failures on a separate instance of the state
+ * machine, outside the cluster. The cluster's nodes experience these faults only if the seed picks them. To make that
+ * more likely, restrict some seeds to {@code Fault.KILL}, {@code POWER_LOSS}, {@code POWER_LOSS_OF_ALL} and {@code
+ * POWER_LOSS_AT_START}.
+ *
+ * <p>A failure message that begins with "store:" reports one of these mistakes:
+ *
+ * <ul>
+ *   <li><i>open returned</i>: after a restart, {@code open} must return the last slot in the store, which is not lower
+ *       than the last result of {@code durableSlot}. It must supply the library's key-value pairs as they were after
+ *       that slot. The check fails if the pairs are stored separately from the slot number, or if {@code durableSlot}
+ *       reports an uncommitted transaction. It also fails if {@code install} keeps the old pairs, or deletes them
+ *       before the new pairs are stored.
+ *   <li><i>a copy of … after a restart</i>, or <i>its state differs</i>: each command must take effect exactly once, no
+ *       matter when the process exited. The check fails if {@code apply} commits its changes in a different transaction
+ *       from the slot number.
+ *   <li><i>durableSlot returned</i>: when {@code open} returns a slot, the state at that slot must be durable. When
+ *       {@code install} returns, the installed state must be durable. The usual cause is a missing fsync.
+ * </ul>
  */
 public final class Place {
 

@@ -22,6 +22,10 @@ import org.jspecify.annotations.Nullable;
  *   <li>the codecs decode their own output.
  * </ul>
  *
+ * <p>If the state machine is a {@link dev.multipaxos.AdmittingStateMachine}, the simulated leaders call {@code admit}
+ * for each attempt of a command, on nodes and on hosts. Any exception refuses the command, as in production, and the
+ * specification never receives a refused command. A rewritten command must fit into {@link #commandBytesMax}.
+ *
  * <p>All methods are called on the simulation's thread.
  *
  * @param <C> the type of commands and queries
@@ -35,7 +39,31 @@ public interface Workload<C, R extends @Nullable Object> {
      * checks them with {@link Codec#decodeAtVersion} of its release. The simulation fails if a release cannot read a
      * command that may reach it, or if the releases return different results. Until the cluster version rises, each
      * release must also restore the snapshots of the other, even if no node sends one. The simulation runs on
-     * standalone nodes, without membership changes.
+     * standalone nodes, without membership changes. To test the state machine of a group type, pass its {@link
+     * GroupWorkload} in a test without groups.
+     *
+     * <p>The rollout begins after the first command and takes 2,500 events on average. The cluster version then rises.
+     * The later release's queries begin after the last node is upgraded. The simulation fails in these cases:
+     *
+     * <ul>
+     *   <li>The earlier release cannot decode a command that the later release accepts at the earlier version. If the
+     *       later release implements {@code admit}, the command must reach a member of the earlier release to cause a
+     *       failure.
+     *   <li>The later release cannot decode a command or a result of the earlier one.
+     *   <li>One release cannot restore the other's snapshot before the cluster version has risen.
+     *   <li>The releases return different results, or have different timers.
+     *   <li>Both releases have canonical snapshots, and their states differ. The bytes may differ if the earlier
+     *       release restores the same state from them. As in production, the digests of different releases are not
+     *       compared.
+     * </ul>
+     *
+     * <p>These checks do not wait for a fault. While a node of the earlier release executes the log, the simulation
+     * also executes the log on a <i>standalone copy</i> of each release. After the first slot with a command, and then
+     * at doubling intervals, it restores each copy from a snapshot of the other release. A durable state machine
+     * receives the snapshot in {@code install}.
+     *
+     * <p>With any other workload, members start at version 0. The version rises only for the few seeds that pick {@code
+     * Fault.UPGRADES}, after the first command, and commands are not checked against it.
      *
      * @param from the earlier release
      * @param fromVersion its {@linkplain dev.multipaxos.PaxosNode.Builder#version version}
