@@ -7,6 +7,9 @@ import java.io.OutputStream;
  * The state of a {@link StateMachine} at one slot, captured so that it can be written while the state machine keeps
  * applying commands.
  *
+ * <p>The library buffers at most 64 KiB of a snapshot, so a snapshot can be larger than the heap if {@link #writeTo}
+ * streams it. There is no time limit for writing.
+ *
  * <p>A snapshot that holds resources should also implement {@link AutoCloseable}. The library then closes it exactly
  * once, whether or not it was written. A snapshot of a {@link DurableStateMachine} can instead release its resources in
  * a {@code finally} block in {@link #writeTo}. If such a snapshot is not {@code AutoCloseable}, the library calls
