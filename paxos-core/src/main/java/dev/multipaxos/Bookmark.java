@@ -23,6 +23,10 @@ import org.jspecify.annotations.Nullable;
  * therefore marks the slot as unknown. Reads with the bookmark are then linearizable: they are still correct, but need
  * a majority of the replicas. To avoid that cost, keep one bookmark for each user and group.
  *
+ * <p>A member that has not executed the bookmark's slot waits for it. If the slot is ahead of the group's log, as with
+ * {@link #at} and the slot of another group, the read therefore fails at its deadline with {@link
+ * PaxosException.Unavailable}, whose message names the slot.
+ *
  * <p>This class is thread-safe.
  */
 public final class Bookmark {

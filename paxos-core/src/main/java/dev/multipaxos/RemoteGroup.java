@@ -52,6 +52,16 @@ public interface RemoteGroup<C, R extends @Nullable Object> extends GroupHandle<
      * read without a {@link Bookmark} or a maximum age is the exception: it goes to the leader, or to any replica if
      * there is no leader.
      *
+     * <p>{@link Consistency#LINEARIZABLE} and {@link Consistency#LEASE} reads go to the leader. {@link
+     * Consistency#QUORUM} reads, and reads with only a bookmark or a maximum age, go to the nearest replica. If such a
+     * read gets no response within the client's {@code retryInterval}, the client tries the next replica. A replica
+     * that has failed is passed over for 10 s, unless all others have failed too.
+     *
+     * <p>The client resends a read after a leader change, a timeout, a lost connection or a crash, until the deadline.
+     * There are two exceptions. A read stays with a member that still reports it as running, even if the client's other
+     * calls move to a new leader. A read that stops a member by throwing a {@link StoreFailedException} fails with
+     * {@link PaxosException.QueryFailed}.
+     *
      * @param freshness the required freshness
      * @param query the query, which may run more than once
      * @param deadline the timeout of the call
@@ -71,6 +81,10 @@ public interface RemoteGroup<C, R extends @Nullable Object> extends GroupHandle<
      *
      * <p>The member runs the query again after commands that may affect the result ({@link StateMachine#topic}). A
      * watch counts as one pending call on both this client and the member.
+     *
+     * <p>The nearest member evaluates the query. The client also switches if that member's state machine is 2 s behind
+     * another member's. A watch gets no result while its query blocks the member's apply thread. A member accepts up to
+     * {@link Limits#pendingCalls} watches, in addition to commands and reads.
      *
      * @param listener receives the results on the threads that complete this client's futures. If the listener throws,
      *     the exception is logged and the listener still receives the next result. A failed query is also logged, and

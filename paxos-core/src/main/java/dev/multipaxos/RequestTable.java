@@ -22,6 +22,10 @@ import org.jspecify.annotations.Nullable;
  * so it does not suit a {@link DurableStateMachine}, which restarts without a snapshot. Use the table only on the apply
  * thread.
  *
+ * <p>The retention period should be far longer than the clock skew between callers. The capacity must exceed the number
+ * of requests in one retention period by a tenth. A clock that was wrong for a while, on a caller or a member, does not
+ * affect later ids.
+ *
  * <p>From feature level 13 on, the table works however far the callers' clocks and log time differ. Below that level,
  * and with a context that the library did not create, it compares the creation time of an id with log time.
  *

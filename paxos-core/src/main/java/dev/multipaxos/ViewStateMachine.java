@@ -8,6 +8,15 @@ import org.jspecify.annotations.Nullable;
  * runs clients' queries, clients' watches and {@link StateReader#readView} on separate query threads, instead of on the
  * thread that applies commands. It does so at every consistency level.
  *
+ * <p>A node or host has at most 16 query threads, or two per core if that is more. A query is never interrupted, and
+ * keeps its thread until it returns. A client's query fails with {@link PaxosException.QueryFailed} after the member's
+ * {@link Timing#callDeadline}, even if the client would wait longer. A client's watch is evaluated after each change,
+ * and about every 5 s if nothing changes. The {@code read} and {@code watch} methods of {@link StateReader} still run
+ * on the apply thread.
+ *
+ * <p>Closing the node waits up to 10 s for running queries. The store of a {@link ManagedStateMachine} is closed only
+ * when the last query has returned.
+ *
  * @param <C> the type of commands and client queries
  * @param <R> the type of their results
  * @param <V> the type of the views

@@ -6,6 +6,29 @@ import java.util.concurrent.CompletableFuture;
  * A subscription that notifies a listener whenever the result of a query changes. Notifications continue until the
  * watch {@linkplain #ended ends}. Create a watch with {@link StateReader#watch} on a member, or with {@link
  * RemoteGroup#watch} on a client.
+ *
+ * <table>
+ *   <caption>How events affect a watch</caption>
+ *   <tr><th scope="col">event</th> <th scope="col">watch on a {@link RemoteGroup}</th> <th scope="col">watch on a
+ *       {@link LocalGroup}</th></tr>
+ *   <tr><td>The replica stops, restarts or moves to another host</td> <td>continues on any replica</td> <td>ends with
+ *       {@code NodeStopped}</td></tr>
+ *   <tr><td>The cluster is restored from a backup</td> <td>is rejected by the restored cluster, and logs a warning
+ *       after 30 s. Create a new client</td> <td>has already ended, when its replica stopped</td></tr>
+ *   <tr><td>The group has no majority</td> <td>delivers nothing until the majority returns, and logs a warning after 30
+ *       s</td> <td>is silent until the majority returns</td></tr>
+ *   <tr><td>The group does not exist</td> <td>ends with {@code NotHere}</td> <td>ends with {@code NotHere}</td></tr>
+ *   <tr><td>The group is removed</td> <td>ends with {@code NotHere}, even if a new group already has the name</td>
+ *       <td>ends with {@code NodeStopped}</td></tr>
+ *   <tr><td>The query or the listener throws</td> <td>logs the exception and continues</td> <td>ends with that
+ *       exception</td></tr>
+ *   <tr><td>The query has stopped a member with a {@link StoreFailedException}</td> <td>ends with {@code
+ *       QueryFailed}</td> <td>does not apply</td></tr>
+ *   <tr><td>The client is closed</td> <td>ends with {@code NodeStopped}</td> <td>does not apply</td></tr>
+ * </table>
+ *
+ * <p>A watch never continues with a later group of the same name, because the new group's log starts from the
+ * beginning, and the results would seem to go back in time. Start a new watch instead.
  */
 public interface Watch extends AutoCloseable {
 
