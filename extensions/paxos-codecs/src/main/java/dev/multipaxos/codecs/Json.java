@@ -30,6 +30,75 @@ import org.jspecify.annotations.NullUnmarked;
  * <p>A command or query is refused with {@link dev.multipaxos.PaxosException.NotExecuted} if decoding would lose or
  * change its content. In a field of type {@code Object}, a value may arrive in another class: a {@code UUID} as a
  * string, for example. Use {@link Since} to keep a new field or type out of the log until every member knows it.
+ *
+ * <h2>Format</h2>
+ *
+ * <ul>
+ *   <li>A value is stored as UTF-8 JSON. The property {@code "@type"} has the simple name of the record that implements
+ *       a sealed interface. If an enum implements the interface, its constant is written with the name of the enum, as
+ *       in {@code ["Switch","ON"]}.
+ *   <li>The codec writes an object's fields, and ignores its getters.
+ *   <li>Map keys can be strings, boxed primitives, {@code BigInteger}, {@code BigDecimal}, enums, {@code UUID} or
+ *       {@code java.time} values such as {@code Instant} and {@code LocalDate}. Another key type must be {@code
+ *       Comparable}, and needs a Jackson key serializer and deserializer.
+ *   <li>Times are ISO 8601 strings, {@link Bytes} are Base64 strings, and a null result is {@code null}.
+ *   <li>Null fields are not written. A command also omits its empty {@code Optional} fields.
+ * </ul>
+ *
+ * <h2>Refused values</h2>
+ *
+ * <p>The codec decodes each command and query that it has encoded, and compares the copy with the original, field by
+ * field.
+ *
+ * <table>
+ *   <caption>Values that a command cannot contain</caption>
+ *   <tr><th scope="col">value</th> <th scope="col">what JSON would make of it</th> <th scope="col">what to do</th></tr>
+ *   <tr><td>null in a field that has an initializer</td> <td>the initial value</td> <td>Remove the initializer, or use
+ *       {@code Optional}</td></tr>
+ *   <tr><td>null in an {@code Optional} component of a record</td> <td>{@code Optional.empty()}</td> <td>Pass {@code
+ *       Optional.empty()}</td></tr>
+ *   <tr><td>a subclass in a field of its parent class</td> <td>the parent class</td> <td>Use a sealed interface, or
+ *       <code>&#64;JsonTypeInfo</code></td></tr>
+ *   <tr><td>a {@code BigDecimal} such as {@code 19.90} or {@code 12345678901234567.89} in a field of type {@code
+ *       Object}, {@code Number} or {@code JsonNode}</td> <td>a {@code Double} with fewer digits</td> <td>Declare a
+ *       {@code BigDecimal}</td></tr>
+ *   <tr><td>a {@code java.sql.Timestamp} with fractions of a millisecond, or in a field of type {@code Date}</td>
+ *       <td>whole milliseconds, or a {@code Date}</td> <td>Use an {@code Instant}</td></tr>
+ *   <tr><td>a subtype of a sealed type in a field of type {@code Object}</td> <td>a map that does not name the
+ *       subtype</td> <td>Declare the sealed interface</td></tr>
+ *   <tr><td>an {@code Iterator} or a {@code BitSet} in a field of type {@code Object}</td> <td>a value without its
+ *       elements</td> <td>Use a list</td></tr>
+ *   <tr><td>a sorted set or map with a comparator, also in a field of type {@code Set} or {@code Map}</td> <td>a set or
+ *       map without the comparator</td> <td>Use a list</td></tr>
+ *   <tr><td>enum keys in a field of type {@code ConcurrentMap}, {@code ConcurrentHashMap}, {@code Hashtable} or a
+ *       subclass of {@code HashMap}</td> <td>a different order on each member</td> <td>Declare a {@code Map}</td></tr>
+ *   <tr><td>elements that contain enums, such as lists of them, in a field of type {@code HashSet}</td> <td>a different
+ *       order on each member</td> <td>Declare a {@code Set}</td></tr>
+ *   <tr><td>entries in a field of type {@code IdentityHashMap} or {@code WeakHashMap}</td> <td>a different order on
+ *       each member</td> <td>Declare a {@code Map}</td></tr>
+ *   <tr><td>a map with {@code Bytes} or records as keys</td> <td>an error</td> <td>Use string keys, or a list of
+ *       records</td></tr>
+ *   <tr><td>a number of more than 1,000 digits, or more than 1,000 levels of nesting</td> <td>an error in Jackson 2.15
+ *       and later</td> <td>Use a string, or a flat structure</td></tr>
+ * </table>
+ *
+ * <p>What the table says about enums also applies to arrays, and to other objects that have no {@code hashCode} of
+ * their own.
+ *
+ * <p>A value may arrive as a plain number, string, boolean, list or map if Jackson can convert that back to the
+ * original. This happens where the exact type is not declared. In a {@code Map<String, Object>}, {@code 42L} arrives as
+ * an {@code Integer}, a {@code UUID} or an {@code Instant} as a string, and a record as a map. A set in a field of type
+ * {@code Collection} arrives as a list, sorted by the JSON text of its elements. If Jackson cannot read a class of the
+ * application, only the JSON that it writes is compared.
+ *
+ * <p>The comparison skips fields that are {@code transient} or that Jackson is told to ignore. It accepts another
+ * implementation of a list, set or map. It uses {@code equals} only for classes of the JDK and for classes that have
+ * their own serializer. It cannot see a comparator or a hash table inside a wrapper such as {@code
+ * Collections.unmodifiableMap}.
+ *
+ * <p>Results are not checked, because their command has already been executed. Declare a set in a result as {@code
+ * Set}, so that it is sorted. A codec that wraps a JSON codec must forward {@link Codec#encodeExactly} and {@link
+ * Codec#decodeAtVersion}, or commands are not checked either.
  */
 public final class Json {
     private Json() {}

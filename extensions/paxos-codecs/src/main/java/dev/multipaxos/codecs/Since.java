@@ -14,6 +14,15 @@ import java.lang.annotation.Target;
  *
  * <p>A command does not use a field that has its initial value. For a record, that value is null, an empty {@code
  * Optional}, zero or false. If Jackson creates an object through a builder, annotate the builder's method as well.
+ *
+ * <p>In a class, initialize a new {@code Optional} field with {@code Optional.empty()}. A field counts as used if the
+ * constructor changes it from null to an empty list, and every such command is then refused until the cluster version
+ * has risen. Keep the null in the field, and replace it where the field is read.
+ *
+ * <p>The initial value must be constant, because old commands are decoded with it. If two objects from a class's
+ * no-argument constructor differ in such a field, as with {@code UUID.randomUUID()}, the codec refuses to encode
+ * commands that contain the class. It does not detect a value that changes slowly, such as {@code LocalDate.now()}, or
+ * one that a constructor with arguments computes.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
