@@ -43,6 +43,29 @@ import org.jspecify.annotations.Nullable;
  * protocol thread, which runs Paxos itself, executes no application code except codecs. All threads of the node use the
  * state machine's class loader as their context class loader.
  *
+ * <p>If a future is already complete, a chained action runs immediately on the thread that attaches it. Codecs run on
+ * the caller's thread and on the apply thread. Commands from clients and other members are also decoded on {@code
+ * paxos-ID-check}, or on the protocol thread if the codec {@linkplain Codec#isCheap is cheap}.
+ *
+ * <p><b>Interrupts.</b> Application code may return with the interrupt flag set. Nodes, clients and hosts clear the
+ * flag when that code returns, so the interrupt affects neither their file operations nor the next callback. They do
+ * not clear the flag on the application's own threads. The streams that are passed to {@link Snapshot#writeTo}, {@link
+ * StateMachine#restore} and {@link DurableStateMachine#install} work while the flag is set, and leave it set. The
+ * library itself interrupts only {@linkplain LocalGroup#whileLeading supervised work}. Do not interrupt a thread of the
+ * library from another thread: Java closes a file that the thread is reading or writing, which can stop the node.
+ *
+ * <p><b>Unloading.</b> An application server can unload an application that has closed its nodes, hosts, clients and
+ * locks. Idle helper threads and pending retries can delay that by about a minute. Two things in the JDK can keep a
+ * class loader for longer:
+ *
+ * <ul>
+ *   <li>{@code DriverManager} keeps every JDBC driver that it has found, including {@code SqlDriver} and SQLite's. If
+ *       the application uses {@code DriverManager}, and the server does not deregister drivers, call {@code
+ *       DriverManager.deregisterDriver} for both.
+ *   <li>JDK 17 keeps the record classes whose {@code equals}, {@code hashCode} and {@code toString} it has generated
+ *       last. The next deployment replaces them, so the class loaders do not accumulate.
+ * </ul>
+ *
  * <p><b>Failures.</b> Futures fail with a {@link PaxosException}, whose type states whether the command may have been
  * applied. The node stops if its storage fails, an invariant is violated or the state machine throws. {@link #status}
  * and {@link NodeListener#stopped} then report the cause. All pending and later calls fail with an exception that has
@@ -89,7 +112,7 @@ public final class PaxosNode<C, R extends @Nullable Object> implements LocalGrou
      * leads.
      *
      * <p>A cluster of two ordinary members and one witness survives the loss of any one of the three. A witness needs
-     * little memory and CPU. It needs enough disk space for the log and one snapshot, and fetches that snapshot from
+     * little memory and CPU. It needs enough disk space for the log and two snapshots, and fetches its snapshots from
      * the other members. A witness serves no commands or queries, and redirects clients to the leader. A node can be
      * started on the same data directory either as a witness or with a state machine.
      */
@@ -399,6 +422,11 @@ public final class PaxosNode<C, R extends @Nullable Object> implements LocalGrou
          * returns. Meanwhile, the node's health reports the problem {@link NodeHealth.Reason#JOINING}, and calls wait
          * until their deadline.
          *
+         * <p>A waiting node keeps its directory locked, so a restore into that directory is refused until the node
+         * stops. If data appears there, for example because a volume is mounted late, the node starts from that data.
+         * If its state machine has its own store, the node stops instead, and must be restarted. A failure after {@link
+         * #start} has returned is reported to {@link NodeListener#stopped}.
+         *
          * @param name the case-sensitive name of the cluster, which cannot be changed later
          * @param addresses the {@code host:port} of every machine, in any order
          * @param ownAddress the address of this machine, spelled as in the list. A machine that no list names takes no
@@ -450,6 +478,18 @@ public final class PaxosNode<C, R extends @Nullable Object> implements LocalGrou
          * Makes this node one of the initial members. If the data directory is empty, the node bootstraps the cluster.
          * Otherwise the directory must belong to the same cluster.
          *
+         * <p>At the first start, a member votes only after more than half of the other initial members have recorded
+         * the id of its data directory. A cluster of up to three therefore needs all members for its first start, and a
+         * cluster of five needs four. Until the cluster has served its first call, emptying a directory or starting a
+         * member on a second directory can make the members reject each other permanently. In that case, stop all
+         * members, empty all directories, and start again.
+         *
+         * <p>Members with different member lists, quorums or limits reject each other, and log each setting that
+         * differs. A member that has never voted adopts a corrected configuration when it restarts. After its first
+         * vote, a start with a different configuration fails. The comparison ignores case and spaces in addresses, and
+         * treats {@code localhost}, {@code ::1} and {@code 127.0.0.1} as equal, but each member dials an address as its
+         * own list spells it. The address of a cluster's only member may change at any time.
+         *
          * @param id this node's id
          * @param membership the initial members, including this node. Every initial member must be given the same
          *     membership
@@ -479,8 +519,11 @@ public final class PaxosNode<C, R extends @Nullable Object> implements LocalGrou
 
         /**
          * Joins like {@link #join(Member, String...)}, but without a fixed id, so that all machines can use the same
-         * configuration. If the data directory is empty, the node takes the next free id. Otherwise the node keeps its
-         * previous id. {@link NodeStatus#node} returns the id.
+         * configuration. The node uses the id that is stored in its data directory, or that its certificate names. If
+         * there is none, the cluster assigns a new id. {@link NodeStatus#node} returns the id.
+         *
+         * <p>If the cluster has no leader, the node itself picks the highest known id plus one. Two nodes that join at
+         * the same time may then pick the same id, and one of them stops as soon as the other becomes a member.
          *
          * @param address the {@code host:port} at which peers reach this node
          * @param seeds at least one {@code host:port} of a member
