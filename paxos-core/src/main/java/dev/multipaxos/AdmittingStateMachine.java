@@ -28,6 +28,9 @@ public interface AdmittingStateMachine<C, R extends @Nullable Object> extends St
      * refuses the command, and does not stop the member. The caller receives {@code NotExecuted}, or {@link
      * PaxosException.OutcomeUnknown} if an earlier copy of the command may be in the log.
      *
+     * <p>The command is also refused if the returned command is too large or cannot be decoded. If the leader's term
+     * ends before the returned command is in a slot, that command is discarded, even if the same member leads again.
+     *
      * @param sender the origin of the command
      * @param command the proposed command
      * @return the command to log, which is {@code command} or a replacement

@@ -26,6 +26,26 @@ import org.jspecify.annotations.Nullable;
  * <p>All methods are thread-safe, and none blocks. A callback that is chained to a returned future is allowed to block.
  * The futures fail with a {@link ChangeFeedException} or with a {@link PaxosException}. Every call is safe to retry.
  *
+ * <p>Every request needs a leader. A witness cannot serve the feed, but it keeps the retained log and passes it on.
+ *
+ * <p><b>Retention.</b> Every member keeps its journal from the oldest {@link Cursor} onwards. Changes that no cursor
+ * retains can disappear at any time. The log is released early in two cases:
+ *
+ * <ul>
+ *   <li>The cursor is {@linkplain Cursor#isOverLimit over its limit}. A cursor is also over its limit if the log after
+ *       it has more than 32,768 separate runs of commands that were not executed, such as duplicates from retries.
+ *   <li>A member's disk is low on space. That member logs a warning and trims its journal regardless of the cursors. It
+ *       then serves the feed from the other members' logs.
+ * </ul>
+ *
+ * <p>A host compacts its journal by copying the records that are still needed, so it copies the retained log again in
+ * each compaction. The retained log also keeps its encryption key, so a cursor that lags delays the end of a key
+ * rotation.
+ *
+ * <p><b>Restores.</b> A cluster or group that is restored from a backup continues at the position of that backup, so
+ * new commands get positions that the feed may already have delivered. Opening or committing a restored cursor
+ * therefore fails with {@link ChangeFeedException.Reason#TRUNCATED}.
+ *
  * @param <C> the type of commands
  */
 public final class ChangeFeed<C> {
@@ -152,7 +172,7 @@ public final class ChangeFeed<C> {
 
     /**
      * Sets how much log the members keep for a cursor that {@link #openCursor} or {@link #subscribe} opens. If no
-     * amount is set, an existing cursor keeps its limit.
+     * amount is set, an existing cursor keeps its limit. A new limit does not count the log that already exists.
      *
      * @param bytes the amount of log that each member keeps for the cursor, at least 64 KiB
      * @return a feed with that limit
@@ -178,6 +198,25 @@ public final class ChangeFeed<C> {
      * {@link LeaderTerm} is closed when the term ends, and saves its progress ten times a second. If it fails
      * permanently, so does the registration of the leader work. A subscription that keeps failing, or has failed
      * permanently, appears in its member's health as {@link NodeHealth.Reason#WORK_FAILED}.
+     *
+     * <p>The next page of changes is fetched after the handler returns, so a slow handler does not fill the heap. The
+     * subscription also saves its progress when it is closed.
+     *
+     * <p><b>Deleted cursors.</b> If a cursor that leader work uses is deleted, the registrations on the other members
+     * fail when they next lead and subscribe:
+     *
+     * <ul>
+     *   <li>A registration that has used the cursor fails with {@link ChangeFeedException.Reason#CURSOR_DELETED}, even
+     *       if a new cursor has the same name.
+     *   <li>A registration that has not used the cursor, but whose member executed the deletion, fails in the same way
+     *       unless the cursor was opened again.
+     *   <li>A registration that has seen neither, because it is newer than the deletion or its member caught up from a
+     *       snapshot, creates the cursor at the end of the log. The changes since the deletion are not delivered.
+     * </ul>
+     *
+     * <p>To resume, open the cursor, reinitialize the consumer, and register the work again on every member. Do the
+     * first two steps before a member restarts. Work that deletes a cursor through its own term's feed may create it
+     * again.
      *
      * @param cursor the name of the cursor; see {@link #openCursor}
      * @param handler processes the changes

@@ -87,6 +87,50 @@ public interface LocalGroup<C, R extends @Nullable Object> extends GroupHandle<C
      * registration, which the member's health reports as {@link NodeHealth.Reason#WORK_FAILED}. See {@code
      * docs/guide/leader-hooks.md}.
      *
+     * <p>The work may also start its task elsewhere and return. The next call then waits for the callbacks of {@link
+     * LeaderTerm#ended} and for the term's subscriptions too. The thread's name is {@code paxos-leader-work}, or {@code
+     * paxos-leader-work-GROUP} on a host. Logs and health name the work after the class that contains its function. To
+     * choose the name, override the function's {@code toString}.
+     *
+     * <p><b>Supervision.</b> The same rules apply to leader work, to {@linkplain ChangeFeed#subscribe subscriptions},
+     * and to the elections and {@code Locks.observe} of the module {@code paxos-locks}.
+     *
+     * <table>
+     *   <caption>How events affect supervised work</caption>
+     *   <tr><th scope="col">event</th> <th scope="col">result</th></tr>
+     *   <tr><td>The term ends, or the election's lock is lost</td> <td>The work runs again in the next term</td></tr>
+     *   <tr><td>A call fails with {@code Unavailable}, {@code Overloaded}, {@code OutcomeUnknown}, {@code
+     *       SessionExpired}, {@code DiskFull} or {@code TimeoutException}, however it is wrapped</td> <td>The work
+     *       starts again after a pause of up to 5 s. Leader work gets a new {@link LeaderTerm}, which has the same
+     *       token if the member has kept the leadership. On a member, {@code NotHere} and {@code NodeStopped} from a
+     *       replica that has moved count as such failures too</td></tr>
+     *   <tr><td>A subscription's handler or an election's task throws another exception</td> <td>The work starts again
+     *       in the same way</td></tr>
+     *   <tr><td>Leader work throws another exception, or any work throws an {@code Error}</td> <td>The work stops
+     *       permanently</td></tr>
+     *   <tr><td>A cursor is truncated or deleted, or a command of the feed cannot be decoded</td> <td>The subscription
+     *       stops permanently. If it belongs to a term, so does the leader work on that member</td></tr>
+     *   <tr><td>The member has not joined yet, the group does not exist yet, or the host has no replica</td> <td>The
+     *       work waits, and starts within a second after the replica does. It thus follows the group through moves and
+     *       rebuilds</td></tr>
+     *   <tr><td>The group is removed, or the node, host or client is closed</td> <td>The work stops permanently.
+     *       Register it again for a new group of the same name</td></tr>
+     *   <tr><td>Most of a client's configured servers belong to another cluster, as after a restore</td> <td>The
+     *       client's work stops permanently. Create a new client</td></tr>
+     * </table>
+     *
+     * <p>Work that stops permanently logs the reason and fails its {@link Watch#ended}. A node or host reports {@code
+     * WORK_FAILED} in four cases:
+     *
+     * <ul>
+     *   <li>The work has stopped permanently. The warning ends when the work is closed, or when the same function,
+     *       cursor or election is registered again.
+     *   <li>The work has failed five times in a row. The warning ends when the work makes progress, or has run for
+     *       30 s.
+     *   <li>A run has not returned 10 s after its term. The warning ends when that run returns.
+     *   <li>The group has not existed for 10 s since the registration. The warning ends when the group is created.
+     * </ul>
+     *
      * @param work does the work until the term ends, or starts work that stops when {@link LeaderTerm#ended} completes
      * @return the registration. It also ends when the caller closes it, when the node or host stops, and when the group
      *     is removed. {@link Watch#ended} reports the reason
