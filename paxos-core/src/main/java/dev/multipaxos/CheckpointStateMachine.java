@@ -18,6 +18,11 @@ import org.jspecify.annotations.Nullable;
  * single stream of bytes. The default implementations of {@link #snapshot} and {@link #install} convert between a
  * checkpoint and such a stream, so do not override them.
  *
+ * <p>A transfer resumes in the middle of a file, and survives a restart of either member. If the receiver cannot write
+ * the files, it deletes them and stops with a {@link StoreFailedException}. Backups and witnesses reuse no files, and
+ * always receive the whole checkpoint. A checkpoint is deleted about 30 s after its last use, and an abandoned download
+ * after 10 minutes.
+ *
  * @param <C> the type of commands and client queries
  * @param <R> the type of their results
  */

@@ -119,6 +119,9 @@ public interface StateMachine<C, R extends @Nullable Object> {
      * <p>Timers are enabled once two conditions hold: every member runs a library version that supports timers, and
      * every member runs the same application version as the leader.
      *
+     * <p>A new cluster accepts no command until then. A running cluster to which a release adds timers keeps serving
+     * without them. The exception is an {@link OrderedStateMachine}, whose timers are already enabled.
+     *
      * @param at the position in the log
      */
     default void onTimer(Context at) {}
@@ -162,7 +165,8 @@ public interface StateMachine<C, R extends @Nullable Object> {
     Snapshot snapshot();
 
     /**
-     * Replaces the state with a snapshot, which may come from another member.
+     * Replaces the state with a snapshot, which may come from another member. This method should read to the end of the
+     * stream. If it throws, the state machine is partially initialized, so the next start needs a new instance.
      *
      * @param in the output of {@link Snapshot#writeTo}
      * @throws IOException if {@code in} fails or is malformed. The node then stops. If the snapshot was unverified (it
