@@ -17,7 +17,10 @@ public final class BackupOptions {
     }
 
     /**
-     * Encrypts the backup with AES-256-GCM.
+     * Encrypts the backup with AES-256-GCM. A reader with the key rejects a file that was modified or truncated, or
+     * whose blocks were reordered. Member addresses, the bootstrap record, slot numbers, timestamps and the key id are
+     * authenticated but not encrypted. {@link Restoration#ofEncryptedBackup(java.nio.file.Path, BackupKeys)} reads such
+     * a backup.
      *
      * @param with the encryption keys
      */

@@ -433,7 +433,13 @@ public final class Operator implements AutoCloseable {
 
     /**
      * Writes a backup file. The backup contains every command acknowledged before this call, unless the options allow a
-     * stale backup. The file appears only when it is complete and durable, and only its owner can read it.
+     * stale backup. The file appears only when it is complete and durable, and only its owner can read it. A killed
+     * process leaves a file whose name ends in {@code .new}, which can be deleted.
+     *
+     * <p>The backup holds the state, the client sessions, the bootstrap record and the membership. It is copied from a
+     * healthy follower, or from the leader if no follower is healthy. If that member fails, the backup restarts from
+     * another member. Backups share the rate limit {@code Retention.transferBytesPerSecond} with the snapshot transfers
+     * to lagging members.
      *
      * <p>A backup of hosts covers all groups, or only the group that was selected with {@link #group}. It fails, and
      * names the groups, if some groups cannot be copied.
@@ -509,6 +515,19 @@ public final class Operator implements AutoCloseable {
      * time. If the directory already holds backups, copying resumes where it stopped. To free space, choose the oldest
      * backup that you need and delete the files that are older. Once started, the backup keeps running through any
      * outage of the cluster, and reports the outage as a stall.
+     *
+     * <p>The backup polls for new slots every 200 ms. In a new cluster, it waits until the first command is chosen. It
+     * switches to another member when the current one fails or stalls. It also discovers new members, so it keeps
+     * working after all the given members have been replaced.
+     *
+     * <p>After a restart, the backup first reads the newest backup and log in the directory, and copies nothing
+     * meanwhile. It takes an additional full backup in these cases:
+     *
+     * <ul>
+     *   <li>The latest backup is corrupt, or the encryption key has changed.
+     *   <li>The latest backup or a later log file is deleted while this method runs.
+     *   <li>Every member has trimmed slots that the directory lacks. The slots in that gap cannot be restored.
+     * </ul>
      *
      * @param directory the backup directory; if it does not exist, it is created with access for its owner only
      * @param members the addresses of some members, as {@code host:port}

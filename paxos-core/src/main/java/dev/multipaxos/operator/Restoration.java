@@ -39,8 +39,10 @@ import org.jspecify.annotations.Nullable;
  * member of the old cluster can ever join it. The new cluster may have different members and addresses.
  *
  * <p>Restore a separate data directory for each initial member. Use the same source and the same settings for all
- * members. Then start the members as usual with {@code member(id, membership)}. The membership and {@code Limits.alpha}
- * must be the same as in the restore.
+ * members. Then start all members as usual, with {@code cluster(name, addresses, ownAddress)}, which reads the id and
+ * the membership from the directory. With {@code member(id, membership)}, the membership and {@code Limits.alpha} must
+ * be the same as in the restore. A state machine's own store must be empty at the first start. The limits {@code
+ * valueBytes} and {@code frameBytes} keep the values of the old cluster, and can be raised once the new one runs.
  *
  * <p>A cluster of hosts is restored in the same way, with one data directory for each host. {@link #groups} lists its
  * groups, and {@link #onlyGroup} selects one of them.
@@ -95,7 +97,12 @@ public final class Restoration implements AutoCloseable {
     }
 
     /**
-     * Opens a backup to restore it to a point in time. If the backup ends earlier, {@link #shortfall} reports that.
+     * Opens a backup to restore it to a point in time. If the backup ends earlier, {@link #shortfall} reports that. The
+     * restore starts from the latest intact full backup at or before that time, and uses the log that follows it.
+     *
+     * <p>A backup is known to be complete only up to the later of two times: the timestamp of its last slot, and the
+     * last time that a quorum confirmed that the backup was up to date. A backup that is not continuous is confirmed
+     * only once, when it begins.
      *
      * @param backup the file or directory, as for {@link #ofBackup(Path)}
      * @param time the point in time, according to the members' clocks; commands that a leader received later are
@@ -363,7 +370,7 @@ public final class Restoration implements AutoCloseable {
     /**
      * Sets {@link Limits#alpha}, which a cluster cannot change later. The default is the value of the old cluster.
      *
-     * @param slots the new value; the members must be started with the same value
+     * @param slots the new value; members that start with {@code member(…)} must be given the same value
      */
     public Restoration withAlpha(int slots) {
         alpha = slots;
