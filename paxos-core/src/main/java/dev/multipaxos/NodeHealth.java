@@ -9,6 +9,10 @@ import java.util.stream.Collectors;
  *
  * <p>Use {@link #isReady} for a readiness probe and {@link #isLive} for a liveness probe. Liveness never depends on
  * other members, because restarting a node whose peers are down would make the outage worse.
+ *
+ * <p>{@link NodeStatus#security} has the details of problems with certificates and keys. A problem of a host's groups
+ * counts the affected groups and names the five worst, as does {@link HostStatus#affected}. {@link HostStatus#catalog}
+ * describes the storage, load, peers and security of the whole host.
  */
 public final class NodeHealth {
 
@@ -22,9 +26,10 @@ public final class NodeHealth {
          */
         AWAITS_FOUNDERS(true),
         /**
-         * The node knows no leader, or {@linkplain NodeStatus.Log#commitObstacle cannot commit} through its leader. A
-         * host has this problem if that applies to the catalog (the group that lists all other groups) and to all
-         * other groups.
+         * The node knows no leader, or {@linkplain NodeStatus.Log#commitObstacle cannot commit} through its leader: the
+         * leader has not responded to it for 2 s, the leader's {@code apply} or {@code admit} has hung for 5 s, the
+         * leader has been catching up for 5 s, or too few members can vote. A host has this problem if that applies to
+         * the catalog (the group that lists all other groups) and to all other groups.
          */
         NO_LEADER(true),
         /** The disk is full, so the node accepts no commands. */
@@ -32,17 +37,24 @@ public final class NodeHealth {
         /** A write to the disk has stalled. */
         DISK_HANGS(true),
         /**
-         * The state machine, or a callback that runs on the state machine's thread, has stalled. A host has this
-         * problem if stalled state machines occupy all of its apply threads.
+         * The state machine, or a callback that runs on the state machine's thread, has stalled for 5 s. A slow state
+         * machine that keeps finishing commands does not hang. A host has this problem if stalled state machines occupy
+         * all of its apply threads.
          */
         STATE_MACHINE_HANGS(true),
-        /** The node has lost its store, its snapshot or a part of its log, and is fetching that data from its peers. */
+        /**
+         * The node has lost its store, its snapshot or a part of its log, and is fetching that data from its peers.
+         * Meanwhile, it reports neither {@link #JOINING} nor {@link #LAGS}. On a host, this refers to the catalog.
+         */
         REBUILDING(true),
-        /** The node is far behind its peers. */
+        /** The node is far behind its peers. On a host, this refers to the catalog. */
         LAGS(true),
         /** The disk has little free space. */
         DISK_LOW(false),
-        /** The node rejects requests because of overload, or its pending requests or memory are near their limit. */
+        /**
+         * The node has rejected requests because of overload in the last 5 s, or its pending requests or their bytes
+         * have reached 90 % of their limit.
+         */
         BUSY(false),
         /** A certificate expires within 30 days, and is in the last fifth of its validity period. */
         CERTIFICATE_EXPIRING(false),
@@ -61,17 +73,23 @@ public final class NodeHealth {
         OLD_KEY_IN_USE(false),
         /** The host has restarted, and is still opening the groups that its journal contains. */
         GROUPS_OPENING(true),
-        /** The host has groups, but each has stopped, has stalled, lags, is rebuilding or has no leader. */
+        /**
+         * The host has groups, but each has stopped, has stalled, lags, is rebuilding or has no leader. That includes
+         * groups that are still moving to this host.
+         */
         NO_GROUP_SERVES(true),
         /** The host knows no leader of the catalog. Groups keep serving, but cannot be created, moved or removed. */
         CATALOG_NO_LEADER(false),
-        /** The host cannot reach some of the other hosts. */
+        /** The host cannot reach some of the other hosts. Hosts report this instead of {@link #MEMBERS_UNREACHABLE}. */
         HOSTS_UNREACHABLE(false),
         /** Some groups have stopped on this host because of a failure. */
         GROUPS_STOPPED(false),
         /** For some groups, the host has known no leader for five seconds, or cannot commit through it. */
         GROUPS_LEADERLESS(false),
-        /** The state machines of some groups have stalled, or the groups have not opened within a minute. */
+        /**
+         * The state machines of some groups have stalled, or the groups have not opened within a minute. The limit is 5
+         * s for a group that is new on this host, if no other group serves.
+         */
         GROUPS_HANGING(false),
         /** Some groups on this host are ten seconds or 10,000 slots behind their other replicas. */
         GROUPS_LAGGING(false),
@@ -94,13 +112,21 @@ public final class NodeHealth {
         MEMBERS_UNREACHABLE(false),
         /** The address list of {@code cluster(…)} is incomplete: {@link NodeStatus.Members#unlisted}. */
         ADDRESSES_INCOMPLETE(false),
-        /** Some members hang, lag, or are much slower than others: {@link NodeStatus.Peers#slowdowns}. */
+        /**
+         * Some members hang, lag, or are much slower than others: {@link NodeStatus.Peers#slowdowns}. Among hosts, a
+         * slowdown names a host. A host reports a slow state machine for 30 s after a group has compared its replicas,
+         * and reports its own hung or lagging groups as {@link #GROUPS_HANGING} and {@link #GROUPS_LAGGING}.
+         */
         MEMBERS_SLOW(false),
         /** Some links respond late or not at all, or the leader is distant: {@link NodeStatus.Peers#slowdowns}. */
         LINKS_SLOW(false),
         /** A store refuses new data, such as ranges at their heap limit: {@link NodeStatus.Storage#storeFullReason}. */
         STORE_FULL(false),
-        /** The volume of a store has little free space: {@link NodeStatus.Storage#stores}. */
+        /**
+         * The volume of a store has little free space: {@link NodeStatus.Storage#stores}. The default threshold is a
+         * twentieth of the volume. It is at least 1 GiB and at most 8 GiB, but never more than a fifth of the volume. A
+         * host reports the stores of all its groups, with one entry per group type and volume.
+         */
         STORE_DISK_LOW(false),
         /** An encryption key is configured, but it does not cover a store: {@link NodeStatus.Storage#stores}. */
         STORE_UNENCRYPTED(false),
@@ -132,7 +158,10 @@ public final class NodeHealth {
          * be replaced. The problem names the methods, and {@code docs/guide/contracts.md} describes them.
          */
         SPI_INCOMPLETE(false),
-        /** This replica differs from others, but keeps running: {@link NodeStatus.Log#divergence}. */
+        /**
+         * This replica differs from others, but keeps running: {@link NodeStatus.Log#divergence}. If it is outvoted,
+         * the check whether a member is safe to stop does not count it.
+         */
         REPLICAS_DIFFER(false),
         /**
          * Quorums count zones, so that the loss of one member can stop a cluster that a majority would keep running.

@@ -12,10 +12,11 @@ import java.util.stream.Collectors;
  * into account members that are already down.
  *
  * <p>Stopping a member is safe if four conditions hold. First, the remaining available members can both elect a leader
- * and choose values under the current quorum system. Second, at least one of those members has a state machine. Third,
- * no membership change is in progress. Fourth, no known problem would prevent the stopped member from restarting. A
- * member is available if it responds, is {@linkplain NodeHealth#isReady ready}, does not lag behind the others, and
- * is not {@linkplain NodeStatus.Log#isOutvoted outvoted}.
+ * and choose values, given the current membership, zones and quorum sizes. Second, at least one of those members has a
+ * state machine and is connected to such a quorum. Third, no membership change is in progress. Fourth, no known problem
+ * would prevent the stopped member from restarting: it has its files, its keys and certificate files are usable, and no
+ * member has an invalid certificate. A member is available if it responds, is {@linkplain NodeHealth#isReady ready}, is
+ * less than 2 s and at most 10,000 slots behind the others, and is not {@linkplain NodeStatus.Log#isOutvoted outvoted}.
  *
  * <p>The result describes one moment and is not a lock. If two operators run the check at the same time, both can see
  * "safe" and each can then stop a different member.
@@ -48,9 +49,9 @@ public record StopSafety(List<Integer> members, Map<Integer, String> unavailable
      * Evaluates statuses that were just collected from hosts. Stopping a host is safe if three conditions hold. First,
      * the catalog (the group that lists all other groups) meets the four conditions in the class description. Second,
      * none of the host's groups is moving. Third, each of the host's groups keeps a majority of healthy replicas. A
-     * replica is healthy if it is running, knows its leader and has caught up. The check is conservative: groups that
-     * run on the same set of hosts are evaluated together, and a host counts toward their majority only if its replicas
-     * of all these groups are healthy.
+     * replica is healthy if it is running, can commit, is not outvoted and is less than 2 s behind. The check is
+     * conservative: groups that run on the same set of hosts are evaluated together, and a host counts toward their
+     * majority only if its replicas of all these groups are healthy.
      *
      * @param statuses the status of each host that responded; the other hosts count as unavailable
      * @return the result, in which the members are the hosts

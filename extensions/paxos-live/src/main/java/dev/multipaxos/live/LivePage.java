@@ -25,7 +25,19 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An address has the form {@code PORT} or {@code HOST:PORT}. If the host is omitted, the page is reachable only from
  * this machine. Port 0 selects any free port. There is no authentication: any client that can connect can read the
- * page. A page on {@code localhost} responds only to requests that address it by a local name.
+ * page. A page on {@code localhost} responds only to requests that address it by a local name. A host name may contain
+ * {@code _}, as Docker Compose names do; {@link #address} then contains the IP address instead.
+ *
+ * <p><b>What the page reveals.</b> The pages poll each other for the complete status of each node or host. Everyone who
+ * can open a page can read that status, which includes the names of certificates, the ids of encryption keys and the
+ * directories of stores. If a node has stopped because a command failed, the page and the probes show the first 200
+ * characters of that command, or its first 100 bytes if it is not text.
+ *
+ * <p><b>Reading the page.</b> A check mark means that the leader counted this member's vote. The leader stops counting
+ * once it has a majority, so later votes have no mark. The members are polled one at a time, a few milliseconds apart,
+ * so under load a follower may appear to be ahead of its leader. The page of hosts lists up to 50 groups: those with
+ * problems first, and then the busiest. It shows the state of each group's worst replica, and a group as lagging at 100
+ * slots or more.
  *
  * <p>Thread-safe. The page's threads do not keep the process alive.
  */
@@ -85,6 +97,7 @@ public final class LivePage implements AutoCloseable {
 
     /**
      * Starts a page in a process that has no node or host. The page fetches and shows reports from the members' pages.
+     * The members may be nodes or hosts.
      *
      * @param address the listen address, such as {@code 8080}
      * @param members the addresses of the members' pages

@@ -20,6 +20,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Addresses have the same form as for {@link LivePage}. Like that page, this page has no authentication. The page
  * shows no values, but it does show the start key of each range.
  *
+ * <p>Each call of {@code status} costs one read per range. The page uses these terms:
+ *
+ * <ul>
+ *   <li><i>Size</i> is the approximate heap usage of the range on each of its hosts.
+ *   <li><i>Held</i> is the number of transactions that have locked keys in the range.
+ *   <li><i>Decided</i> is the number of multi-range transactions that this range has decided to commit, but that the
+ *       other ranges have not all finished.
+ *   <li>A host is <i>stopped or unreachable</i> if another host cannot reach it, and it leads no range.
+ * </ul>
+ *
  * <p>Thread-safe. The page's threads do not keep the process alive.
  */
 public final class RangesPage implements AutoCloseable {

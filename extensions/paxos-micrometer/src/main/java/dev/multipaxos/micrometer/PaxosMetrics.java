@@ -22,7 +22,21 @@ import java.util.function.BiConsumer;
  *
  * <p>A host publishes the same metrics as a node, with the tag {@code group="hosts"}. It also has additional metrics
  * whose names begin with {@code paxos.host}. The additional metrics have no {@code group} tag. The number of metrics
- * does not grow with the number of groups.
+ * does not grow with the number of groups. On a host, the metrics of a node have these meanings:
+ *
+ * <ul>
+ *   <li>Health, peers, disk, stores, journal, certificates, keys, clock, pending calls and dropped messages describe
+ *       the whole host.
+ *   <li>Latencies, batches, failed calls, and snapshots written or transferred cover all groups together.
+ *   <li>The lag in slots and in bytes is the sum over all groups.
+ *   <li>The lag in time is the largest lag of any group, in whole seconds. A group's lag is the time that its replica
+ *       takes to execute a slot after learning that the slot is chosen.
+ *   <li>For each cursor name, the metrics describe the group whose cursor is nearest to its limit. Only the 64 names
+ *       that are nearest to their limits have series.
+ *   <li>Memory is that of pending requests, received messages, and commands that wait for a state machine. The slots
+ *       and responses that groups keep in memory are not included.
+ *   <li>Role, leader, ballots, members, slots, log time, sessions and the latest snapshot describe the catalog.
+ * </ul>
  *
  * <p>The metrics of a stopped or closed member report the member as stopped. They remain registered until this object
  * is closed, or until they are replaced by the metrics of another member with the same tags. Because of this
