@@ -12,11 +12,29 @@ import org.jspecify.annotations.Nullable;
  * Changes the membership of a cluster, as in {@code node.members().replace(3, 4)}. A change can be requested on any
  * member, and the methods do not block.
  *
- * <p>A node must be running before it can become a member: start it on an empty directory with {@link
+ * <p>A node that starts with {@link PaxosNode.Builder#cluster} normally becomes a member without a request. Any other
+ * node must be running before it can become a member: start it on an empty directory with {@link
  * PaxosNode.Builder#join}. Then request a change that adds the node. The node becomes a member as soon as it has caught
- * up. A request lists only the nodes to add to or remove from the current membership, and requests are applied one at a
- * time. Two operators therefore cannot undo each other's changes. The new membership uses majority quorums unless
- * {@link #withQuorums} specifies other quorum sizes.
+ * up. It needs the members' application version and {@link Limits}. The cluster keeps serving during a change.
+ *
+ * <p>A request lists only the nodes to add to or remove from the current membership, and requests are applied one at a
+ * time. Two operators therefore cannot undo each other's changes. To reverse a change, request a second one. Ids are
+ * never reused, so a node that was removed by mistake must join as a new node, with an empty directory. The new
+ * membership uses majority quorums unless {@link #withQuorums} specifies other quorum sizes, so a cluster with custom
+ * quorums needs that call in each change.
+ *
+ * <p>A change waits until these conditions hold, and {@link MembershipChange#progress} reports what it waits for:
+ *
+ * <ul>
+ *   <li>A majority of the current members and a majority of the new members are running. A node with a full disk does
+ *       not count towards these majorities, and every new node must have free disk space.
+ *   <li>Before a cluster's first change, each member has responded to the leader at least once, because that change
+ *       records the id of every member's data directory. Members that the change removes are exempt.
+ * </ul>
+ *
+ * <p>A change that is cancelled, expires or is refused fails with {@link PaxosException.NotExecuted} only if the leader
+ * that received it confirms that. If the leader's term or the connection to it has ended meanwhile, the change fails
+ * with {@link PaxosException.OutcomeUnknown}.
  *
  * <p>This class is immutable and thread-safe.
  */
@@ -135,8 +153,8 @@ public final class Members {
     /**
      * Sets whether quorums count zones instead of members after the change ({@link Membership#withZones}). By default
      * the current setting is kept. Before quorums can count zones, each member must declare its zone. To declare the
-     * zone, restart the member on its existing directory with {@link PaxosNode.Builder#join}, and pass a {@link Member}
-     * that specifies the zone.
+     * zone, restart the member on its existing directory with {@link PaxosNode.Builder#zone}. A member that was started
+     * with {@link PaxosNode.Builder#member} must switch to {@code cluster} or {@code join} for that.
      *
      * @param zones whether quorums count zones
      * @return a copy that requests this setting. To change only this setting, call the copy's {@link #change} with two

@@ -239,7 +239,7 @@ public abstract sealed class PaxosException extends RuntimeException {
     /**
      * The node must not participate in the cluster with its current storage (its data directory); see {@link #reason}.
      * After the node has stopped for this reason, {@link NodeStatus#failure} returns this exception. Requests then fail
-     * with {@link NodeStopped}, which has this exception as its cause. See {@code docs/guide/replacing-a-node.md} for
+     * with {@link NodeStopped}, which has this exception as its cause. See {@code docs/guide/changing-members.md} for
      * what to do.
      */
     public static final class StorageRefused extends PaxosException {

@@ -28,6 +28,9 @@ import java.util.concurrent.Executors;
  * A member of a replicated counter that is meant to run under a service manager or Kubernetes. It reads its
  * configuration from environment variables, serves health probes over HTTP, and shuts down on SIGTERM. {@code
  * docs/guide/containers.md} lists the variables.
+ *
+ * <p>Without the variable {@code CLUSTER}, the member uses a fixed id. {@code MEMBERS} is then a list such as {@code
+ * 1=counter-0.counter:7001,…}, and {@code POD_NAME} selects this member from it: {@code counter-0} is member 1.
  */
 public final class CounterMember {
     private final PaxosNode<Long, Long> node;

@@ -118,7 +118,7 @@ class StatefulSetIT {
                 set.start(pod);
             }
             List<String> empty = wiped.stream().map(Pod::address).sorted().toList();
-            awaitCause(set, wiped, "but has no leader", empty + " are empty", "replacing-a-node.md");
+            awaitCause(set, wiped, "but has no leader", empty + " are empty", "recovery.md");
             assertThat(survivor.get("/ready").code()).isEqualTo(503);
 
             // The wiped pods are a majority of the configured addresses, but must not bootstrap a second cluster.

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * An in-process network for tests. It uses no sockets or ports, and its links can be cut or made lossy. Give each node
  * a {@link #transport}. Nodes find each other by node id. A node may also send a request to an address without knowing
  * which node has that address. The port of the address is then interpreted as the node id: {@code local:3} refers to
- * node 3.
+ * node 3. A node that starts with {@code cluster(…)} and {@code transport(n)} has the address {@code local:n}, even if
+ * the cluster gives it another id.
  *
  * <p>Thread-safe.
  */

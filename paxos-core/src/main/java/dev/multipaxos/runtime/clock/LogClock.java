@@ -18,7 +18,7 @@ import org.slf4j.Logger;
  * does not expire them. If the wall clock is behind, this clock runs more slowly. Owned by the event loop.
  */
 public final class LogClock {
-    // Logging configurations may use this name, which docs/guide/clocks.md gives.
+    // Logging configurations may use this name, so it does not follow the package of the class.
     private static final Logger LOG = NodeLog.of("dev.multipaxos.runtime.loop.LogClock");
 
     /** A wall clock that is ahead by at most this much is followed immediately. */

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 public final class StorageErrors {
     private static final String REPLACE =
             " If you cannot restore the disk to its previous state, this member is lost. Replace it while the"
-                    + " other members are a majority (docs/guide/replacing-a-node.md). Otherwise run paxos recover"
+                    + " other members are a majority (docs/guide/changing-members.md). Otherwise run paxos recover"
                     + " on the directories of all surviving members, or restore a backup (docs/guide/recovery.md).";
 
     /** The error text for a segment after which the journal continues in another directory. */
@@ -69,7 +69,7 @@ public final class StorageErrors {
         return new StorageException(
                 Code.IO_FAILED,
                 directory + ": another process has opened or replaced this directory while it was in use. Stop that"
-                        + " process, and replace this member (docs/guide/replacing-a-node.md).",
+                        + " process, and replace this member (docs/guide/changing-members.md).",
                 null);
     }
 

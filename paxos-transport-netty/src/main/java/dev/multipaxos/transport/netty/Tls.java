@@ -16,12 +16,15 @@ import java.util.Objects;
  * PaxosClient.Builder#tls}. {@code docs/guide/tls.md} describes how to create certificates and how to migrate a running
  * cluster to TLS.
  *
- * A certificate identifies its owner by a URI among its subject alternative names: {@code multipaxos://CLUSTER/node/ID}
- * for a node, and {@code multipaxos://CLUSTER/client/NAME} for a client. The cluster name is an arbitrary word. A
- * process admits a peer only if the process's own certificate and the peer's certificate contain the same cluster name.
- * Alternatively, a certificate can name a machine by a DNS name or a SPIFFE id: see {@link #withMembers}.
+ * <p>A certificate usually names a machine by a DNS name or a SPIFFE id: see {@link #withMembers}. Alternatively, it
+ * identifies its owner by a URI among its subject alternative names: {@code multipaxos://CLUSTER/node/ID} for a node,
+ * and {@code multipaxos://CLUSTER/client/NAME} for a client. The cluster name is an arbitrary word. A process then
+ * admits a peer only if both certificates contain the same cluster name. In either case, host names are not verified,
+ * and a member's certificate can also connect as a client.
  *
- * The certificate and key files are read at startup, and again within 10 seconds of a change. If the changed files
+ * <p>Keys can be RSA, EC (P-256, P-384, P-521) or Ed25519. Members and clients may use different key types.
+ *
+ * <p>The certificate and key files are read at startup, and again within 10 seconds of a change. If the changed files
  * cannot be used, the previous certificate stays in use, and the cause is logged and shown in the node's health.
  * Revocation is not supported. TLS always uses the JDK's provider, even if netty-tcnative is on the class path.
  */
@@ -48,6 +51,10 @@ public final class Tls {
 
     /**
      * Creates a configuration from PEM files. The files must be protected against changes by untrusted users.
+     *
+     * <p>Certificates may be PEM or DER, individually or as a PKCS#7 bundle ({@code .p7b}). The key may be PEM or DER,
+     * in PKCS#8 or OpenSSL's traditional format. Text must be UTF-8, or UTF-16 with a byte-order mark. The leaf
+     * certificate is the one that matches the key. If several match, the valid one that expires last is used.
      *
      * @param certificates this process's certificate and its intermediates, in any order; other certificates are
      *     ignored
@@ -95,6 +102,10 @@ public final class Tls {
      * <p>A certificate with a matching name can act as <em>any</em> member, at any address, even if it also matches a
      * client pattern. A process that connects as a client with such a certificate gets the client name
      * {@code node/NAME}, where {@code NAME} is the matching name.
+     *
+     * <p>The patterns are not compared with the common name. Matching ignores case, except in the path of a SPIFFE id.
+     * A wildcard in a certificate is not expanded: a certificate for {@code *.meta.prod.svc} matches the pattern {@code
+     * *.meta.prod.svc}, but not {@code meta-*.meta.prod.svc}. Member and client patterns may partly overlap.
      *
      * @param namePatterns patterns such as {@code meta-*.meta.prod.svc} or {@code spiffe://example.org/sa/meta}, which
      *     replace any earlier ones. A {@code *} matches one or more characters within one label or path segment. One

@@ -9,9 +9,11 @@ import dev.multipaxos.Consistency;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.fixtures.CertificateAuthority;
+import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.testkit.MemoryStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
@@ -32,7 +34,7 @@ import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Follows {@code docs/guide/tls.md}: runs its shell commands, and enables TLS on a running cluster. */
+/** Follows {@code docs/guide/tls.md}: runs its shell commands, and starts clusters with their certificates. */
 @Timeout(180)
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "the commands of the page need bash")
 class TlsPageTest {
@@ -78,6 +80,24 @@ class TlsPageTest {
 
     private Tls named(String name) {
         return Tls.pem(files.resolve(name + ".pem"), files.resolve(name + ".key"), files.resolve("ca.pem"));
+    }
+
+    private Tls machine(String name) {
+        return named(name).withMembers("*.member.orders").withClients("*.client.orders");
+    }
+
+    private PaxosNode<Long, Long> startMachine(
+            String name, List<String> addresses, String ownAddress, Path directory, boolean isFirstStart) {
+        Tls tls = Tls.pem(files.resolve(name + ".pem"), files.resolve(name + ".key"), files.resolve("ca.pem"))
+                .withMembers("*.member.orders")
+                .withClients("*.client.orders");
+        PaxosNode<Long, Long> node = PaxosNode.builder(new Counter(), Codec.int64(), Codec.int64())
+                .cluster("orders", addresses, ownAddress)
+                .allowBootstrap(isFirstStart)
+                .storage(FileStorage.at(directory))
+                .transport(NettyTransport.tls(tls))
+                .start();
+        return node;
     }
 
     private void start(int id, NettyTransport transport) {
@@ -129,6 +149,31 @@ class TlsPageTest {
     }
 
     @Test
+    @Tag("slow")
+    void a_cluster_starts_with_machine_certificates_and_reuses_one_to_replace_a_lost_disk() {
+        for (int i = 1; i <= 3; i++) {
+            Path directory = files.resolve("data-" + i);
+            nodes.put(i, startMachine("db" + i + ".member", List.of(addresses), addresses[i - 1], directory, true));
+        }
+        add();
+        nodes.values().forEach(Cluster::awaitBootstrapped);
+        PaxosNode<Long, Long> lost = nodes.remove(3);
+        int lostId = lost.assignedId().join();
+        lost.close();
+
+        PaxosNode<Long, Long> replacement =
+                startMachine("db3.member", List.of(addresses), addresses[2], files.resolve("new-disk"), false);
+        nodes.put(3, replacement);
+
+        Cluster.await(LONG, () -> replacement.status().membership().members().contains(4));
+        assertThat(replacement.status().membership().members()).hasSize(3).doesNotContain(lostId);
+        try (PaxosClient<Long, Long> billing =
+                client().tls(machine("billing.client")).start()) {
+            add(billing);
+        }
+    }
+
+    @Test
     @Tag("extended")
     void a_rolling_restart_enables_tls_on_a_running_cluster() {
         for (int id = 1; id <= 3; id++) {
@@ -169,25 +214,29 @@ class TlsPageTest {
     @Tag("slow")
     void the_example_authorizer_permits_and_denies_the_documented_actions() {
         for (int id = 1; id <= 3; id++) {
-            start(id, withExampleAuthorizer(node(id)));
+            start(id, withExampleAuthorizer(machine("db" + id + ".member")));
         }
         try (PaxosClient<Long, Long> billing =
-                        client().tls(named("client-billing")).start();
-                PaxosClient<Long, Long> member = client().tls(named("node-2")).start()) {
+                        client().tls(machine("billing.client")).start();
+                PaxosClient<Long, Long> operator =
+                        client().tls(machine("operator.client")).start();
+                PaxosClient<Long, Long> member =
+                        client().tls(machine("db2.member")).start()) {
             add(billing);
             assertThat(member.read(Consistency.LINEARIZABLE, 0L, LONG).join()).isEqualTo(sum);
             assertThatThrownBy(() -> member.propose(1L, LONG).join())
-                    .hasMessageContaining("client node/2 may not propose commands");
+                    .hasMessageContaining("client node/db2.member.orders may not propose commands");
             assertThatThrownBy(() -> billing.members().remove(3).future().join())
-                    .hasMessageContaining("client billing may not change the members");
+                    .hasMessageContaining("client billing.client.orders may not change the members");
+            assertThat(operator.members().remove(3).future().join()).containsExactly(1, 2);
         }
     }
 
     private static NettyTransport withExampleAuthorizer(Tls tls) {
         NettyTransport transport = NettyTransport.tls(tls).withAuthorizer((client, action) -> switch (action) {
-            case PROPOSE -> client.equals("billing");
+            case PROPOSE -> client.equals("billing.client.orders");
             case READ -> true;
-            case CHANGE_MEMBERS, OPERATE -> false;
+            case CHANGE_MEMBERS, OPERATE -> client.equals("operator.client.orders");
         });
         return transport;
     }
@@ -195,11 +244,11 @@ class TlsPageTest {
     @Test
     @Tag("slow")
     void a_member_starts_with_the_key_store_created_by_the_documented_commands() {
-        Tls tls = Tls.pem(files.resolve("node-1.pem"), files.resolve("node-1.key"), files.resolve("ca.pem"));
-        start(1, NettyTransport.tls(tls));
-        start(1, NettyTransport.tls(Tls.keyStore(files.resolve("node-1.p12"), "secret")));
-        start(2, NettyTransport.tls(node(2)));
-        start(3, NettyTransport.tls(node(3)));
+        Tls keyStore = Tls.keyStore(files.resolve("db1.p12"), "secret").withMembers("*.member.orders");
+        start(1, NettyTransport.tls(machine("db1.member")));
+        start(1, NettyTransport.tls(keyStore));
+        start(2, NettyTransport.tls(machine("db2.member")));
+        start(3, NettyTransport.tls(machine("db3.member")));
         add();
     }
 }
