@@ -25,6 +25,37 @@ import org.rocksdb.RocksDBException;
  * <p>If the disk is full or the database is corrupt, this member stops with a {@link StoreFailedException}, even if the
  * subclass catches that exception.
  *
+ * <p><b>Corruption and divergence.</b> Corruption is found when a command, a query, a compaction or a checkpoint reads
+ * the file. If a checkpoint finds it, the member keeps running and reports {@code STORAGE_DAMAGED}. To detect
+ * divergence, the members periodically compare a {@linkplain #digest sample} of their rows.
+ *
+ * <p><b>Deleted rows.</b> The space of deleted rows comes back without further writes, and also after a restart. A
+ * column family is compacted in the background once its deleted rows may make up a fifth of its size, and at least 1
+ * MiB. A view keeps the rows that it can see, and a checkpoint keeps its files, so that space is freed when they are
+ * released. The compaction needs free space for the remaining rows, up to 2 GiB, and a warning is logged if the disk
+ * lacks it. A family with {@code setDisableAutoCompactions(true)} is not compacted.
+ *
+ * <p><b>Lost files.</b> A running member checks that the files of its store exist: every few seconds, and whenever it
+ * is asked whether it is safe to stop. While a file is lost, a request for a checkpoint fails or waits, and does not
+ * stop the member. The repair depends on the file:
+ *
+ * <ul>
+ *   <li>A compaction writes table files ({@code *.sst}) again, at the latest in {@link #close}. It needs free space,
+ *       all blob files, and the default {@code setMaxOpenFiles(-1)}.
+ *   <li>If {@code LOCK} is lost, the member locks a new file.
+ *   <li>If {@code CURRENT} or a host's {@code owner-*} is lost, the log tells the operator how to write the file again.
+ *   <li>There is no repair for blob files, for {@code MANIFEST-*}, or for the whole directory. Without the manifest or
+ *       the directory, the journal is not trimmed until the files are back.
+ * </ul>
+ *
+ * <p>Files that return from another volume are copies, so the log then asks for a restart. The member still stops if
+ * RocksDB itself fails: when it loses a file that a flush or compaction is just writing, must open a lost file, or must
+ * write to a directory that is gone.
+ *
+ * <p>If earlier files were put back beside later ones, a start uses the manifest with the most writes. It refuses a
+ * store whose highest {@code db-N} is not the newest, and names the directory to move out. Overwritten files cannot be
+ * recovered.
+ *
  * @param <C> the type of commands and client queries
  * @param <R> the type of their results
  */
@@ -101,6 +132,9 @@ public abstract class RocksStateMachine<C, R extends @Nullable Object>
     /**
      * Hashes a sample of each column family. The sample depends on the slot number, so different calls cover different
      * keys. The result is empty for up to six calls in a row while many deleted rows await their compaction.
+     *
+     * <p>The sample has 256 rows per family. With a custom comparator, it covers only the start and the end of the
+     * family. Other rows are compared only through the results of the commands that read them.
      */
     @Override
     public OptionalLong digest(Context at) {
