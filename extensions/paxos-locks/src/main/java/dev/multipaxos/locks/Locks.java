@@ -34,6 +34,10 @@ import org.slf4j.Logger;
  * <p>Thread-safe. Do not call the blocking methods from a state machine or from a callback of the {@link GroupHandle}
  * that this instance uses. The blocking methods throw {@link IllegalStateException} if this instance is closed, and
  * {@link PaxosException} if a retry cannot help.
+ *
+ * <p>A request for a lock that has an unknown outcome is retried, or withdrawn if the caller has given up. If the
+ * withdrawal fails or is executed before the request, the abandoned request stays in the queue, and can block the lock
+ * for one {@linkplain Builder#sessionTimeout session timeout}.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Background checks are repeated, and the other callbacks cannot fail.
 public final class Locks implements AutoCloseable {
@@ -64,9 +68,20 @@ public final class Locks implements AutoCloseable {
 
     /**
      * Configures the locks that every group has. They work with any state machine, which never sees their commands.
-     * Locks need feature level 13, so calls wait while a member runs a library below that level.
+     * Calls wait while a member runs a library that lacks these locks.
      *
-     * @param group a {@link LocalGroup} or a {@link RemoteGroup}
+     * <p>The library keeps the locks beside the application's state, so snapshots, backups and {@code paxos recover}
+     * include them. The application's {@code apply}, {@code admit}, codecs and change feed never see a lock command.
+     * Each renewal is a command in the log, however, and counts toward the log that a cursor retains.
+     *
+     * <p>Renewals have limits of their own, so they get through while the application's calls fill {@code inFlight} or
+     * {@code Limits.pendingCalls}. A client that uses locks opens a second connection for them (a {@code HostClient}
+     * one to each host), so that renewals do not wait behind large responses.
+     *
+     * <p>A request costs the same in a long queue as in a short one, unless the state machine has its own store. A
+     * queue is one record there, which each command rewrites.
+     *
+     * @param group a {@link LocalGroup} or a {@link RemoteGroup}. {@code SqlClient} and {@code Ranges} are neither
      */
     public static Builder on(GroupHandle<?, ?> group) {
         return new Builder(group, new GroupChannel(group));
@@ -75,6 +90,19 @@ public final class Locks implements AutoCloseable {
     /**
      * Configures the locks of a group that runs {@link LockStateMachine}. They are independent of the locks of {@link
      * #on}, which new applications should use.
+     *
+     * <p>The lock table is inside the state machine, so these locks differ as follows:
+     *
+     * <ul>
+     *   <li>Their commands go through {@code admit} and appear in the change feed.
+     *   <li>A queue is one record, which each command rewrites, so a request costs more in a long queue.
+     *   <li>{@link #tryAcquire(String, Duration)} also returns empty if the cluster has not responded in time.
+     *   <li>After a restore, tokens that were ahead of the clock always need {@link #raiseTokens}.
+     * </ul>
+     *
+     * <p>A lock in one table does not exclude a holder in the other. To switch to {@link #on}, first stop all processes
+     * that use this method. If you ever called {@link #raiseTokens}, call it again. Keep the table in the state machine
+     * while the log and the snapshots contain its data.
      *
      * @param group a {@link LocalGroup} or a {@link RemoteGroup}
      */
@@ -85,6 +113,8 @@ public final class Locks implements AutoCloseable {
     /**
      * Configures the locks of a state machine that contains a {@link LockStateMachine} or a {@link LockTable}. They are
      * independent of the locks of {@link #on}, which new applications should use.
+     *
+     * <p>{@link #builder(GroupHandle)} describes the differences, and how to switch.
      *
      * @param group a {@link LocalGroup} or a {@link RemoteGroup}
      * @param wrap puts a lock request into a command or query of the application
@@ -222,6 +252,12 @@ public final class Locks implements AutoCloseable {
      * Makes the tokens of all later holders higher than a number. Use this method when you migrate from another lock
      * service, or after you restore a cluster whose clock was ahead.
      *
+     * <p>Tokens are derived from log time, in microseconds since 1970. Without a restore, they increase regardless of
+     * any clock. If the tokens in a backup were ahead of the clock, because a clock was once wrong or this method was
+     * called, a restored cluster keeps the tokens of {@link #on} as far ahead. They can fall only if they jumped ahead
+     * after the last lock command in the backup, or if the new cluster's clock is behind. In those cases, call this
+     * method before any process acquires a lock.
+     *
      * @param floor the highest token that any resource has seen, at most 2<sup>62</sup>
      * @return a future that completes when the floor is in effect. It is safe to repeat a failed call
      */
@@ -311,6 +347,9 @@ public final class Locks implements AutoCloseable {
          * blocks the others for this long. A holder considers its lock lost after three quarters of this time without a
          * confirmed renewal. Each holder and waiter sends eight commands per timeout.
          *
+         * <p>Neither wall clocks nor jumps of log time affect this timeout, and it is unrelated to the 60 s timeout of
+         * the library's client sessions. A waiter that loses its place joins the end of the queue again.
+         *
          * @param sessionTimeout from 2 s to 10 minutes; 10 s by default
          */
         public Builder sessionTimeout(Duration sessionTimeout) {
@@ -322,6 +361,9 @@ public final class Locks implements AutoCloseable {
          * Sets how long a cluster that was restored from a backup must have been running before this instance acquires
          * a lock. Such a cluster does not know the locks that were acquired after the backup. This delay gives their
          * holders time to notice that they have lost those locks. It does not apply after a restart.
+         *
+         * <p>A cluster recognizes a restore, a recovery or a copy that {@code paxos} or {@code Restoration} made. The
+         * delay does not apply to a new, empty cluster.
          *
          * @param startupDelay up to 10 minutes; by default this instance's session timeout. Use the longest session
          *     timeout of any client
