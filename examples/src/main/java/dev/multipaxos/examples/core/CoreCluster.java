@@ -2,9 +2,11 @@ package dev.multipaxos.examples.core;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Configuration;
+import dev.multipaxos.core.Parameters;
 import dev.multipaxos.examples.core.CoreNode.Packet;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -18,15 +20,22 @@ import java.util.TreeMap;
  * </pre>
  */
 public final class CoreCluster {
-    private static final Configuration MEMBERS = Configuration.majority(1, 2, 3);
     private static final int ELECTION_TICKS_MAX = 1_000;
 
+    private final Configuration members;
+    private final Parameters parameters;
     private final Queue<Packet> network = new ArrayDeque<>();
     private final Map<Integer, List<Bytes>> disks = new TreeMap<>();
     private final Map<Integer, CoreNode> running = new TreeMap<>();
 
     CoreCluster() {
-        MEMBERS.nodes().forEach(this::start);
+        this(Configuration.majority(1, 2, 3), Parameters.DEFAULT);
+    }
+
+    CoreCluster(Configuration members, Parameters parameters) {
+        this.members = members;
+        this.parameters = parameters;
+        members.nodes().forEach(this::start);
     }
 
     /**
@@ -48,9 +57,14 @@ public final class CoreCluster {
     }
 
     CoreNode start(int id) {
-        CoreNode node = new CoreNode(id, MEMBERS, disks.computeIfAbsent(id, first -> new ArrayList<>()), network);
+        List<Bytes> disk = disks.computeIfAbsent(id, first -> new ArrayList<>());
+        CoreNode node = new CoreNode(id, members, parameters, disk, network);
         running.put(id, node);
         return node;
+    }
+
+    Collection<CoreNode> running() {
+        return running.values();
     }
 
     /** Discards the node's memory, including the records that it has not synced. */

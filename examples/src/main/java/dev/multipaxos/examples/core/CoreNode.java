@@ -15,9 +15,11 @@ import dev.multipaxos.core.Value;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Queue;
+import java.util.TreeMap;
 
-/** Drives one replica. Its state machine is the list of chosen values. One thread owns the node. */
+/** Drives one replica. Its state machine is the list of executed commands. One thread owns the node. */
 final class CoreNode implements Effects {
     private static final Codec<Message> MESSAGES = CoreCodec.messages();
     private static final Codec<Record> RECORDS = CoreCodec.records();
@@ -30,19 +32,21 @@ final class CoreNode implements Effects {
     private final List<Bytes> unsynced = new ArrayList<>();
     private final List<Packet> held = new ArrayList<>();
     private final Queue<Input> inputs = new ArrayDeque<>();
-    private final List<Value> log = new ArrayList<>(); // Slot n has the index n - 1.
+    private final List<String> commands = new ArrayList<>();
+    private final NavigableMap<Long, Value> chosen = new TreeMap<>(); // Lagging members fetch these values by slot.
 
     /** Starts a node from the records on its disk, which is empty at the first start. */
-    CoreNode(int id, Configuration members, List<Bytes> disk, Queue<Packet> network) {
+    CoreNode(int id, Configuration members, Parameters parameters, List<Bytes> disk, Queue<Packet> network) {
         this.disk = disk;
         this.network = network;
-        Replay replay = new Replay(0, (slot, value) -> log.add(value));
+        Replay replay = new Replay(0, this::apply);
         disk.forEach(bytes -> replay.record(RECORDS.decode(bytes)));
-        replica = new Replica(id, members, Parameters.DEFAULT, replay.finish());
+        replica = new Replica(id, members, parameters, replay.finish());
     }
 
     void tick() {
         turn(new Input.Tick());
+        chosen.headMap(replica.clearedUpTo(), true).clear();
     }
 
     void receive(Packet packet) {
@@ -91,18 +95,30 @@ final class CoreNode implements Effects {
 
     @Override
     public void execute(long slot, Value value) {
-        log.add(value);
+        apply(slot, value);
         inputs.add(new Input.Executed(slot));
+    }
+
+    private void apply(long slot, Value value) {
+        chosen.put(slot, value);
+        if (value instanceof Value.Batch batch) { // The log also has the no-ops with which a new leader fills gaps.
+            commands.add(batch.commands().toUtf8());
+        }
     }
 
     @Override
     public void readLog(int to, long fromSlot, long toSlot, int maxBytes) {
+        if (!chosen.containsKey(fromSlot)) {
+            return; // The request was delayed, and its sender already holds that slot.
+        }
         List<Value> values = new ArrayList<>();
         long bytes = 0;
-        for (long slot = fromSlot; slot <= toSlot && bytes < maxBytes; slot++) {
-            Value value = log.get(Math.toIntExact(slot - 1));
+        for (Value value : chosen.subMap(fromSlot, true, toSlot, true).values()) {
             values.add(value);
             bytes += value.bytes();
+            if (bytes >= maxBytes) {
+                break;
+            }
         }
         inputs.add(new Input.LogRead(to, fromSlot, values));
     }
@@ -113,14 +129,13 @@ final class CoreNode implements Effects {
     @Override
     public void readRefused(long token) {}
 
-    /** {@return the executed commands} The log also has the no-ops with which a new leader fills gaps. */
+    /** {@return the executed commands} */
     List<String> commands() {
-        List<String> commands = new ArrayList<>();
-        for (Value value : log) {
-            if (value instanceof Value.Batch batch) {
-                commands.add(batch.commands().toUtf8());
-            }
-        }
-        return commands;
+        return List.copyOf(commands);
+    }
+
+    /** {@return the number of values that this node keeps for lagging members} */
+    int keptValues() {
+        return chosen.size();
     }
 }

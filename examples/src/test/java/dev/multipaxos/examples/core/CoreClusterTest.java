@@ -3,6 +3,9 @@ package dev.multipaxos.examples.core;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
+import dev.multipaxos.core.Configuration;
+import dev.multipaxos.core.Parameters;
+import dev.multipaxos.core.Quorums;
 import dev.multipaxos.fixtures.Launcher;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -54,6 +57,56 @@ class CoreClusterTest {
         cluster.run(200);
 
         assertThat(restarted.commands()).isEqualTo(commands);
+    }
+
+    @Test
+    void a_cluster_runs_with_the_parameters_of_the_guide() {
+        Configuration members = Configuration.majority(1, 2, 3);
+        Parameters parameters = new Parameters(
+                64, // alpha: slots in flight
+                128, // ring: slots in memory, at least 2 * alpha
+                10, // heartbeatTicks
+                100, // electionTicks
+                1, // jitterSeed
+                256 << 10, // chunkBytes
+                8 << 20, // inFlightBytesMax
+                16 << 20); // retainedBytesMax
+        CoreCluster custom = new CoreCluster(members, parameters);
+
+        custom.propose("a");
+
+        assertThat(custom.running())
+                .hasSize(3)
+                .allSatisfy(node -> assertThat(node.commands()).containsExactly("a"));
+    }
+
+    @Test
+    void two_of_five_members_choose_a_value_with_flexible_quorums() {
+        Configuration members = new Configuration(new Quorums(5, 4, 2), 1, 2, 3, 4, 5);
+        CoreCluster flexible = new CoreCluster(members, Parameters.DEFAULT);
+        int leader = flexible.propose("a");
+        members.nodes().stream().filter(id -> id != leader).limit(3).forEach(flexible::crash);
+
+        flexible.propose("b");
+
+        assertThat(flexible.running())
+                .hasSize(2)
+                .allSatisfy(node -> assertThat(node.commands()).containsExactly("a", "b"));
+    }
+
+    @Test
+    void values_are_discarded_only_when_every_member_holds_them() {
+        cluster.crash(3);
+        cluster.propose("a");
+        cluster.propose("b");
+        cluster.run(100);
+        assertThat(cluster.running()).extracting(CoreNode::keptValues).containsExactly(2, 2);
+
+        CoreNode restarted = cluster.start(3);
+        cluster.run(100);
+
+        assertThat(restarted.commands()).containsExactly("a", "b");
+        assertThat(cluster.running()).extracting(CoreNode::keptValues).containsExactly(0, 0, 0);
     }
 
     @Test
