@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The simulated cluster for one seed. A {@link ClusterTest} method receives it as a parameter. By default, the seed
- * selects one to five nodes and at most five kinds of fault. A {@code @BeforeEach} method runs once for each seed, and
- * can receive the same instance.
+ * selects one to five nodes and a few of the available faults. A {@code @BeforeEach} method runs once for each seed,
+ * and can receive the same instance.
  *
  * <p>Not thread-safe.
  */
