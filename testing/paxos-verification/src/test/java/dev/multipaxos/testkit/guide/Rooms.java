@@ -32,9 +32,6 @@ final class Rooms implements StateMachine<Rooms.Book, Rooms.Answer> {
     /** Returns the caller's session and the session that now holds the room. */
     @Override
     public Answer apply(Context at, Book book) {
-        if (at.session() == 0) {
-            return new Answer(0, 0); // not booked: a member still runs a library without session events
-        }
         Booked mine = new Booked(at.session(), at.logTime().plusSeconds(book.seconds()));
         Booked other = booked.putIfAbsent(book.room(), mine);
         return new Answer(at.session(), other == null ? at.session() : other.session());

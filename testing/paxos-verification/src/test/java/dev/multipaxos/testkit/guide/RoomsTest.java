@@ -45,9 +45,6 @@ class RoomsTest {
 
         rooms.sessionEnded(at(63, 0), 8);
         assertThat(rooms.nextTimer()).isNull();
-        assertThat(rooms.apply(at(64, 0), new Book(3, 60)))
-                .as("a booking without a session is rejected")
-                .isEqualTo(new Answer(0, 0));
     }
 
     private static class Office implements Workload<Book, Answer> {
@@ -78,13 +75,16 @@ class RoomsTest {
         }
 
         static Step<Booked, Answer> step(Booked now, Timed<Book> book) {
+            assertThat(book.session())
+                    .as("the session of a command in a cluster that has had timers from its start")
+                    .isNotZero();
             boolean free = !now.until().isAfter(book.logTime()) || book.hasEnded(now.session());
-            Booked next = free && book.session() != 0
+            Booked next = free
                     ? new Booked(
                             book.session(),
                             book.logTime().plusSeconds(book.command().seconds()))
                     : now;
-            return new Step<>(next, new Answer(book.session(), book.session() == 0 ? 0 : next.session()));
+            return new Step<>(next, new Answer(book.session(), next.session()));
         }
 
         @Override
