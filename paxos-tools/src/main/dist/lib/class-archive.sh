@@ -1,5 +1,5 @@
 #!/bin/sh
-# Manages the class archives that shorten the start of a JVM. See "JVM warm-up" in docs/guide/dependencies.md.
+# Manages the class archives that shorten the start of a JVM. See "JVM warm-up" in docs/performance.md.
 #   class-archive.sh locate JAVA JAR COMMAND_CLASS
 #     Prints the path of this user's archive, or nothing if there is no safe place for it. If the archive does not exist
 #     yet, a background process creates it.

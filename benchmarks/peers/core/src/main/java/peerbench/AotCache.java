@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A file from which a JVM starts faster, made as {@code docs/guide/dependencies.md} describes: one member of a test
+ * A file from which a JVM starts faster, made as {@code docs/performance.md} describes: one member of a test
  * cluster records a training run.
  *
  * <p>With {@code cds=true}, the file is a class archive of the system's JARs, without the benchmark's. With {@code

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the guide's commands for a class archive and an AOT cache. */
+/** Runs the commands in {@code docs/performance.md} for a class archive and an AOT cache. */
 @Tag("slow")
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs a POSIX shell")
 class ClassArchiveIT {
@@ -63,7 +63,7 @@ class ClassArchiveIT {
     }
 
     private static List<String> commands(String heading) throws IOException {
-        return Files.readAllLines(Path.of("../docs/guide/dependencies.md")).stream()
+        return Files.readAllLines(Path.of("../docs/performance.md")).stream()
                 .dropWhile(line -> !line.equals("### " + heading))
                 .skip(1)
                 .takeWhile(line -> !line.startsWith("#"))
