@@ -303,6 +303,9 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R extends @Nullab
      * Changes the number of the group's replicas while the group keeps serving requests. This method may be called on
      * any host. The hosts are selected as for a new group.
      *
+     * <p>A group that shrinks keeps replicas in as many zones as possible. Where that leaves a choice, it first removes
+     * the replicas on unreachable hosts and on witnesses. The preferred leader's replica is removed last.
+     *
      * @param replicas the number of replicas, from 1 to 9
      * @return a future that completes when the group has this number of replicas. It fails in the same ways as the
      *     future of {@link #move}. The change is rejected if too few hosts can take the group, or if some hosts still
@@ -317,6 +320,16 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R extends @Nullab
     /**
      * Cancels the group's unfinished moves, including a change of the number of replicas. The group returns to the
      * hosts that it had before. The targets of the moves may be down. This method may be called on any host.
+     *
+     * <p>A cancellation is safe at any moment, and the future of the cancelled {@link #move} fails with {@link
+     * PaxosException.NotExecuted}. If the new host has already become a voting member, the move has taken effect, and
+     * the former host fetches a new copy of the group. The group then needs a majority of its new hosts. With one or
+     * two replicas, that means every replica, so the cancellation waits until a failed new host is back.
+     *
+     * <p>A move away from a retired host cannot be cancelled; redirect it by passing its destination as {@code from} to
+     * {@link #move}. Any other move can also be redirected, even to the replica's original host. The hosts begin some
+     * moves automatically, for example to add a missing replica. If such a move is cancelled while its destination is
+     * reachable, they begin it again.
      *
      * @return a future that completes with true when the group is back on its former hosts. It completes with false if
      *     the group was not moving, for example because the move has just completed. It fails in the same ways as the

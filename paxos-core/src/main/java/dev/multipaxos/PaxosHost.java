@@ -85,8 +85,9 @@ public final class PaxosHost implements AutoCloseable {
 
     /**
      * Creates a group with a given number of replicas. The call fails with {@link PaxosException.NotExecuted} if too
-     * few hosts can take the group, or if the group already exists with a different number of replicas. In all other
-     * respects, this method behaves like {@link #create(GroupType, String)}.
+     * few hosts can take the group, or if the group already exists with a different number of replicas. If too few
+     * hosts can take it, the message says why each host cannot. In all other respects, this method behaves like {@link
+     * #create(GroupType, String)}.
      *
      * @param type one of this host's types
      * @param name the name of the group
@@ -160,9 +161,13 @@ public final class PaxosHost implements AutoCloseable {
 
     /**
      * Decommissions a host, which may be running or down. This method moves all of the host's groups to other hosts,
-     * and then removes the host permanently. If too few hosts would remain, first add a host with {@link Builder#join}.
-     * If a group was moving to the decommissioned host, the group returns to where it was, if possible. The operation
-     * continues even if any host crashes.
+     * and then removes the host permanently. If too few hosts would remain, first add a host. If a group was moving to
+     * the decommissioned host, the group returns to where it was if possible, and otherwise moves to another host. The
+     * operation continues even if any host crashes.
+     *
+     * <p>A group that was created in a cluster of one or two hosts grows toward three replicas as hosts join. This
+     * method may shrink such a group back to its initial size, so that a cluster of one or two hosts can replace a
+     * host.
      *
      * @param host the id of the host; the id cannot be reused afterwards
      * @return a future that completes once the host's data directory can be deleted. Its value is the number of groups
@@ -318,8 +323,8 @@ public final class PaxosHost implements AutoCloseable {
 
     /**
      * {@return the {@code host:port} at which peers reach this host} This is the address given to {@link
-     * Builder#member} or {@link Builder#join}, regardless of {@link Builder#bind}. The method also works after the host
-     * has stopped.
+     * Builder#cluster}, {@link Builder#member} or {@link Builder#join}, regardless of {@link Builder#bind}. The method
+     * also works after the host has stopped.
      */
     public String address() {
         return address;
@@ -453,6 +458,10 @@ public final class PaxosHost implements AutoCloseable {
          * the cluster automatically. Groups that are created or moved afterwards can be placed on it. A cluster can
          * have up to 64 hosts.
          *
+         * <p>Start the host on an empty directory. Then call {@link PaxosHost#spread}, or {@link PaxosHost#retire} if
+         * the new host replaces another. A cluster of one host that was bootstrapped with {@link #member} accepts no
+         * new host until that host has been restarted with this method or with {@link #cluster}.
+         *
          * @param self this host's id, its zone if any, and the address at which peers reach this host. The id must
          *     never have been used by any host; 0 selects the next free id
          * @param seeds at least one {@code host:port} of a running host
@@ -478,6 +487,11 @@ public final class PaxosHost implements AutoCloseable {
          * leads no group. It takes groups of any type, and needs no {@link #types}. Fewer than half of a group's
          * replicas are placed on witnesses. A host that already has replicas with state machines cannot be restarted as
          * a witness. See {@code docs/guide/groups.md}.
+         *
+         * <p>Commands and reads on a witness fail with {@link PaxosException.NotHere}, and a {@code HostClient} sends
+         * them to the full hosts. The catalog is an exception: a witness keeps a full copy of it, and can lead it until
+         * a full host takes over. To replace a witness with a full host, use {@link PaxosGroup#move} or {@link
+         * PaxosHost#retire}.
          */
         public Builder witness() {
             this.isWitness = true;

@@ -2,17 +2,17 @@ package dev.multipaxos.examples.counter;
 
 import dev.multipaxos.Codec;
 import dev.multipaxos.GroupType;
-import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.Timing;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 
 /**
  * Keeps one counter per customer, and runs each counter in its own group. Start three processes. The first argument of
- * each process is its id (1, 2 or 3), and the remaining arguments are customer names.
+ * each process is its number (1, 2 or 3), and the remaining arguments are customer names.
  */
 public final class ManyCounters {
 
@@ -26,10 +26,11 @@ public final class ManyCounters {
             System.err.println("usage: ManyCounters 1|2|3 [NAME...]");
             System.exit(2);
         }
-        int id = Integer.parseInt(args[0]);
+        int number = Integer.parseInt(args[0]);
+        var addresses = List.of("127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103");
         PaxosHost host = PaxosHost.builder()
-                .member(id, Membership.of("1=127.0.0.1:7101", "2=127.0.0.1:7102", "3=127.0.0.1:7103"))
-                .storage(FileStorage.at(Path.of("data", "host-" + id)))
+                .cluster("counters", addresses, addresses.get(number - 1))
+                .storage(FileStorage.at(Path.of("data", "host-" + number)))
                 .transport(NettyTransport.tcp())
                 .timing(Timing.defaults().withCallDeadline(Duration.ofMinutes(5))) // bootstrap waits for all hosts
                 .types(COUNTER)

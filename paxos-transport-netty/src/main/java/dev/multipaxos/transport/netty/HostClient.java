@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Sessions.</b> The client opens a session with each group and numbers the commands within that session. Each
  * command is therefore executed at most once, however often it is retried. After 20 s without a command, the client
  * abandons the session, so that the group can become idle. The next command opens a new session. If the state machine
- * implements {@code sessionEnded}, the session is kept alive until the client is closed.
+ * implements {@code sessionEnded}, the session is kept alive until the client is closed, because an expiry would
+ * wrongly report that the client is gone.
  *
  * <p><b>Watches.</b> A watch reports each change of a query's result. It follows its group across failovers, restarts
  * and moves, and {@linkplain Watch#ended ends} with {@link PaxosException.NotHere} when the group is removed. A replica
@@ -48,6 +49,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link PaxosException.OutcomeUnknown} if the group was removed while the command was in flight;
  *   <li>{@link PaxosException.NodeStopped} if the group has stopped on at least half of its hosts.
  * </ul>
+ *
+ * <p>A majority of all hosts is needed to determine that a group does not exist. If a group is removed and created
+ * again, later calls go to the new group, in a new session. A command that was in flight never reaches the new group.
  */
 public final class HostClient implements AutoCloseable {
 
