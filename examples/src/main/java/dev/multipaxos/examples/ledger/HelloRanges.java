@@ -1,13 +1,13 @@
 package dev.multipaxos.examples.ledger;
 
-import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.ranges.RangeServer;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.nio.file.Path;
+import java.util.List;
 
-/** A range server. Start three processes with the ids 1, 2 and 3, then run {@link HelloRangesClient}. */
+/** A range server. Start three processes with the numbers 1, 2 and 3, then run {@link HelloRangesClient}. */
 public final class HelloRanges {
 
     private HelloRanges() {}
@@ -17,10 +17,11 @@ public final class HelloRanges {
             System.err.println("usage: HelloRanges 1|2|3");
             System.exit(2);
         }
-        int id = Integer.parseInt(args[0]);
+        int number = Integer.parseInt(args[0]);
+        var addresses = List.of("127.0.0.1:7201", "127.0.0.1:7202", "127.0.0.1:7203");
         PaxosHost.Builder host = PaxosHost.builder()
-                .member(id, Membership.of("1=127.0.0.1:7201", "2=127.0.0.1:7202", "3=127.0.0.1:7203"))
-                .storage(FileStorage.at(Path.of("data", "ranges-" + id)))
+                .cluster("ranges", addresses, addresses.get(number - 1))
+                .storage(FileStorage.at(Path.of("data", "ranges-" + number)))
                 .transport(NettyTransport.tcp());
         RangeServer server = RangeServer.on(host).start(); // keeps the process alive
         System.out.println("serving on " + server.host().address());

@@ -97,6 +97,14 @@ public interface IntervalClock {
      * the bound exceeds 2 s, reading the clock fails. For a few seconds around a leap second the bound is one second
      * wider.
      *
+     * <p>That period starts 4 s before midnight UTC, and ends when chrony reports that the leap is over. Commits then
+     * take about 2 s. Chrony's bound does not cover the errors that {@code leapsecmode ignore} causes, or a mix of time
+     * servers that smear leap seconds and servers that do not.
+     *
+     * <p>In chrony's {@code local} mode, chronyd has no time source and reports an error of zero. This clock rejects
+     * that mode, but cannot detect that an upstream time server is in it. All hosts should therefore use the same time
+     * servers.
+     *
      * @return the clock
      * @throws RangesException.WrongClock if chronyc cannot be run, or reports that the clock is not synchronised.
      *     Chrony's {@code local} mode counts as not synchronised

@@ -101,6 +101,13 @@ public final class RangeServer implements AutoCloseable {
          * heap. A server that already has ranges in the heap moves them to the store when it starts. From then on, the
          * server needs the store at every start. Servers with and without a store can be mixed in a cluster.
          *
+         * <p>Every commit is still fsynced in the hosts' journals, and a restarted server replays the commits that its
+         * store had not flushed. All ranges of a server share one database. While a server installs the snapshot of one
+         * range, the other ranges on the same apply thread wait.
+         *
+         * <p>Deletions use additional space at first, because the old values are kept for a minute for views. RocksDB
+         * frees the space during later writes, or immediately when a range has shrunk to a third of its peak size.
+         *
          * @param store the store, such as {@code RocksRangeStore.at(directory)} from {@code paxos-rocksdb}
          */
         public Builder store(RangeStore store) {
@@ -112,6 +119,16 @@ public final class RangeServer implements AutoCloseable {
          * Limits the heap that this server uses for the data of its ranges. Without a {@linkplain #store store},
          * transactions that add data beyond the limit are refused. The default is then 60% of the maximum heap, minus
          * 32 MiB. With a store, the limit is the size of the cache, and the default is a fifth of the maximum heap.
+         *
+         * <p>Each key-value pair counts as the size of its key and value, plus 160 bytes. Its real heap usage is about
+         * 40 bytes more than that. Pairs that were overwritten or deleted in the last minute still count, up to 32 MiB
+         * per range.
+         *
+         * <p>When a server without a store reaches the limit, each of its ranges that is still growing discards all but
+         * 1 MiB of these old values. If the server is still at the limit, the growing ranges refuse new data until 5%
+         * of the limit is free. Overwrites that add no bytes still work. Transactions in flight, splits and moves can
+         * exceed the limit. After a restart with a larger limit or a store, the ranges keep refusing data for about 15
+         * s.
          *
          * @param bytes the limit; at least 1 MiB
          */

@@ -106,6 +106,16 @@ public final class Ranges implements AutoCloseable {
      * discarded. If the function throws an exception after consistent reads, the exception propagates to the caller,
      * and nothing is written.
      *
+     * <p>The first attempt takes no locks while the function runs, and a retry follows a random backoff. A transaction
+     * that only reads needs no log entry. {@code getAll} needs one round trip for up to four keys, and otherwise about
+     * two per 256 keys.
+     *
+     * <p>To avoid starvation, a transaction reserves its keys after four conflicts, or after one conflict if the
+     * attempt took over 100 ms. Other transactions that write those keys then wait, in order of arrival, until it ends.
+     * Reads and views are never delayed. A long transaction that uses the same keys each time therefore normally
+     * commits on its second attempt. However, a transaction is not retried if its first attempt outlasts the
+     * {@linkplain Builder#deadline deadline}.
+     *
      * @param work the function to run; it may read and write at most 1,000,000 bytes in total, and scan at most 10,000
      *     keys
      * @param <T> the result type
@@ -131,7 +141,8 @@ public final class Ranges implements AutoCloseable {
     /**
      * Runs a transaction like {@link #transact}, but without blocking. The function returns a stage, and the
      * transaction commits when that stage completes. The function and all dependent stages may run on the client's
-     * threads, so they must be fast and must not block.
+     * threads, so they must be fast and must not block. On those threads, a blocking call of this API, or a {@code
+     * join} on one of its futures, throws {@link IllegalStateException}.
      *
      * @param work the function to run; it may run several times
      * @param <T> the result type
@@ -197,6 +208,14 @@ public final class Ranges implements AutoCloseable {
      * Reads a consistent snapshot of all ranges. The view does not block writers, and the function runs once. The
      * snapshot includes everything that this client has written or read. With a bounded clock (see {@link
      * IntervalClock}), the snapshot includes everything that any client has written or read.
+     *
+     * <p>A view costs at most one log entry per range. That entry advances the range's clock past the snapshot, so that
+     * later commits cannot change the snapshot. A client without the permission {@code PROPOSE} needs a few more round
+     * trips for each idle range, because the server advances the clock on its behalf.
+     *
+     * <p>Each view and each read-only transaction is consistent with the committed transactions, but two such readers
+     * need not agree with each other. If transactions A and B have no key in common, one reader may see only A while
+     * another sees only B.
      *
      * @param work the function to run; it may read for up to 60 s
      * @param <T> the result type
@@ -298,6 +317,10 @@ public final class Ranges implements AutoCloseable {
      * that was acknowledged before this call, regardless of clock accuracy. The data is streamed, and the file appears
      * only when it is complete and durable. See {@code docs/guide/ranges.md}.
      *
+     * <p>The backup may be much larger than the heap of the client or of any host. It continues if a leader fails, a
+     * range splits or a replica moves. The file is not compressed, only its owner can read it, and it never replaces
+     * another file. A killed process may leave a file whose name ends in {@code .partial}, which can be deleted.
+     *
      * @param file the file to create; it is not encrypted
      * @return the description of the backup
      * @throws UncheckedIOException if the file already exists or cannot be written
@@ -311,6 +334,9 @@ public final class Ranges implements AutoCloseable {
 
     /**
      * Works like {@link #backup(Path)}, and encrypts the file with the {@linkplain BackupKeys#current current} key.
+     *
+     * <p>The key id, the timestamp, the number of ranges, and the number and total size of the keys and values remain
+     * readable.
      *
      * @param file the file to create
      * @param keys the keys, or null for an unencrypted file
@@ -348,6 +374,9 @@ public final class Ranges implements AutoCloseable {
      * boundaries that {@link #split} created are restored too. A restore is not atomic, so applications must not use
      * the cluster until this method has returned. To continue a failed restore, call this method again with the same
      * backup.
+     *
+     * <p>The second call skips the data that is already there. Until the restore has finished, backups and the restore
+     * of any other file are refused. The restored values get new timestamps.
      *
      * @param file a file that {@link #backup} wrote
      * @return the description of the backup
@@ -475,7 +504,7 @@ public final class Ranges implements AutoCloseable {
         /**
          * Sets a clock with a guaranteed error bound, so that the client need not request the time from a host. Use it
          * only if the hosts also have bounded clocks. By default, or if the clock is unbounded, the client uses the
-         * hosts' clock.
+         * hosts' clock, and the round trip to a host widens the error bound. It never uses its own wall clock.
          */
         public Builder clock(IntervalClock clock) {
             this.clock = Objects.requireNonNull(clock, "clock");

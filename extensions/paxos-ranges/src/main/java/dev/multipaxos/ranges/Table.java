@@ -149,6 +149,9 @@ public final class Table<K, V> {
      * wrote through the returned object. Transactions also read from the cache: a stale value causes a retry, never an
      * incorrect commit. Scans and views bypass the cache.
      *
+     * <p>To keep the cache fresh while it is in use, the client asks a key's range for a list of changed keys once
+     * every {@code maxAge} / 2.
+     *
      * @param maxAge the maximum staleness of a value returned by {@link #get}, as measured by this process's monotonic
      *     clock
      * @param bytesMax the approximate maximum heap usage; the least recently used entries are evicted first

@@ -70,6 +70,9 @@ public final class Transaction extends View {
      * range runs the check during the commit, so this method sends no request, and a concurrent change of the key
      * causes no conflict.
      *
+     * <p>That holds within one range. A commit that spans ranges locks its keys briefly, so transactions on the same
+     * key can conflict and be retried. Checks, additions, reads and writes take effect in program order.
+     *
      * @param table the key's table, whose values must use {@link dev.multipaxos.Codec#int64}
      * @param atLeast the lowest acceptable value
      * @param <K> the key type
