@@ -148,6 +148,14 @@ public record Retention(long snapshotEveryBytes, long keepBytes, long transferBy
         return problems;
     }
 
+    /** {@return the settings, each under the name of its current accessor} */
+    @Override
+    public String toString() {
+        return "Retention[snapshotEveryBytes=" + snapshotEveryBytes + ", keepBytes=" + keepBytes
+                + ", transferBytesPerSecond=" + transferBytesPerSecond + ", unverifiedSnapshotLogBytes=" + unprovedBytes
+                + "]";
+    }
+
     private static void range(List<String> problems, String name, long value, long min) {
         if (value < min || value > MAX) {
             problems.add(name + " " + value + " must be between " + min + " and " + MAX);

@@ -201,6 +201,13 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
         return problems;
     }
 
+    /** {@return the settings, each under the name of its current accessor} */
+    @Override
+    public String toString() {
+        return "Timing[tick=" + tick + ", heartbeat=" + heartbeat + ", electionTimeout=" + election + ", callDeadline="
+                + callDeadline + ", lease=" + lease + "]";
+    }
+
     private static void range(List<String> problems, String name, Duration value, Duration min, Duration max) {
         if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
             problems.add(name + " " + millis(value) + " must be between " + millis(min) + " and " + millis(max));

@@ -2,12 +2,15 @@ package dev.multipaxos;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Checks that each deprecated name still has the same effect as the name that replaced it. */
+/** Checks that each deprecated name has the same effect as the name that replaced it, and is not printed. */
 @SuppressWarnings("deprecation")
 class DeprecatedNamesTest {
 
@@ -27,6 +30,38 @@ class DeprecatedNamesTest {
         assertThat(retention).isEqualTo(Retention.defaults().withUnverifiedSnapshotLogBytes(777));
         assertThat(List.of(retention.unprovedBytes(), retention.unverifiedSnapshotLogBytes()))
                 .containsOnly(777L);
+    }
+
+    @Test
+    void the_timing_prints_every_setting_under_its_current_name() throws ReflectiveOperationException {
+        assertPrintsCurrentNames(Timing.defaults());
+    }
+
+    @Test
+    void the_retention_prints_every_setting_under_its_current_name() throws ReflectiveOperationException {
+        assertPrintsCurrentNames(Retention.defaults().withKeepBytes(777));
+    }
+
+    @Test
+    void the_limits_print_every_setting_under_its_current_name() throws ReflectiveOperationException {
+        assertPrintsCurrentNames(Limits.defaults());
+    }
+
+    /** Checks that each printed name is an accessor that is not deprecated, and that returns the printed value. */
+    private static void assertPrintsCurrentNames(Record settings) throws ReflectiveOperationException {
+        Class<?> type = settings.getClass();
+        List<MatchResult> printed = Pattern.compile("(\\w+)=([^,\\]]+)")
+                .matcher(settings.toString())
+                .results()
+                .toList();
+        assertThat(printed).hasSameSizeAs(type.getRecordComponents());
+        for (MatchResult setting : printed) {
+            Method accessor = type.getMethod(setting.group(1));
+            assertThat(accessor.getAnnotation(Deprecated.class))
+                    .as(accessor.getName())
+                    .isNull();
+            assertThat(accessor.invoke(settings)).hasToString(setting.group(2));
+        }
     }
 
     @Test
