@@ -2,7 +2,6 @@ package dev.multipaxos.examples.counter;
 
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
-import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
@@ -14,6 +13,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 
 /**
  * A replicated counter in one class. Run each of these commands in its own terminal:
@@ -46,16 +46,17 @@ public final class HelloCounter implements StateMachine<Long, Long> {
     }
 
     /**
-     * Runs one of the three members, with its data in {@code data/node-ID}. The node keeps the process alive after this
-     * method returns.
+     * Runs one of the three members, with its data in {@code data/node-NUMBER}. The node keeps the process alive after
+     * this method returns.
      *
-     * @param args the member's id: 1, 2 or 3
+     * @param args the number of the member's address in the list: 1, 2 or 3
      */
     public static void main(String[] args) {
-        int id = Integer.parseInt(args[0]);
+        int number = Integer.parseInt(args[0]);
+        var addresses = List.of("127.0.0.1:7001", "127.0.0.1:7002", "127.0.0.1:7003");
         var node = PaxosNode.builder(new HelloCounter(), Codec.int64(), Codec.int64())
-                .member(id, Membership.of("1=127.0.0.1:7001", "2=127.0.0.1:7002", "3=127.0.0.1:7003"))
-                .storage(FileStorage.at(Path.of("data", "node-" + id)))
+                .cluster("hello", addresses, addresses.get(number - 1))
+                .storage(FileStorage.at(Path.of("data", "node-" + number)))
                 .transport(NettyTransport.tcp())
                 .start();
         long after = node.propose(1L, Duration.ofMinutes(5)).join(); // the first start of a cluster waits for all three
