@@ -23,6 +23,10 @@ jobs:
           cache: maven
       # The script installs these packages itself only when it runs as root.
       - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends strace prometheus
+      - uses: actions/setup-python@v6
+        with:
+          python-version: '3.13'
+      - run: pip install -r docs/site/requirements.txt
       - run: JAVA_HOME_17="$JAVA_HOME_17_X64" JAVA_HOME_25="$JAVA_HOME_25_X64" bash .ci/run all
       - if: failure()
         uses: actions/upload-artifact@v7

@@ -1,0 +1,25 @@
+# The manual as a searchable site. bin/site builds it. hooks.py supplies the pages and the navigation.
+site_name: Multipaxos
+docs_dir: ../../target/site-assets # holds only the script that draws the diagrams
+site_dir: ../../target/site
+strict: true
+hooks: [hooks.py]
+use_directory_urls: false # keeps relative paths in raw HTML valid
+theme:
+  name: material
+  font: false # no requests to other sites
+  features: [navigation.tabs, navigation.footer, content.code.copy, search.highlight]
+plugins:
+  - search:
+      separator: '[\s\-,:!=\[\]()"`/.]+' # finds "replace" in members().replace(3, 4)
+validation:
+  links: {anchors: warn, unrecognized_links: warn}
+markdown_extensions:
+  - tables
+  - toc:
+      permalink: true
+      slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}} # GitHub's anchors
+  - pymdownx.highlight
+  - pymdownx.superfences:
+      custom_fences:
+        - {name: mermaid, class: mermaid, format: !!python/name:pymdownx.superfences.fence_code_format }
