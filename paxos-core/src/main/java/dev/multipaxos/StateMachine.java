@@ -44,7 +44,9 @@ public interface StateMachine<C, R extends @Nullable Object> {
          * {@return the session of the client or member that sent the command, or 0 for queries and timers} If the state
          * machine uses timers or {@link StateMachine#sessionEnded}, this method also returns 0 until those features are
          * enabled (see {@link StateMachine#onTimer}). The state machine thus never sees a session that could end
-         * without a call to {@code sessionEnded}.
+         * without a call to {@code sessionEnded}. A state machine whose state depends on this value must therefore
+         * implement {@code sessionEnded} from its first release on. Otherwise the release that adds a callback sees 0
+         * when it replays the earlier commands, and diverges.
          */
         default long session() {
             return 0;
