@@ -144,7 +144,7 @@ public record Retention(long snapshotEveryBytes, long keepBytes, long transferBy
         range(problems, "snapshotEveryBytes", snapshotEveryBytes, 0);
         range(problems, "keepBytes", keepBytes, 0);
         range(problems, "transferBytesPerSecond", transferBytesPerSecond, 1_024);
-        range(problems, "unprovedBytes", unprovedBytes, 0);
+        range(problems, "unverifiedSnapshotLogBytes", unprovedBytes, 0);
         return problems;
     }
 

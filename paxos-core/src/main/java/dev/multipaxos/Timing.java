@@ -185,14 +185,14 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
         List<String> problems = new ArrayList<>();
         range(problems, "tick", tick, Duration.ofMillis(1), Duration.ofSeconds(1));
         range(problems, "heartbeat", heartbeat, Duration.ofMillis(1), Duration.ofMinutes(1));
-        range(problems, "election", election, Duration.ofMillis(1), Duration.ofMinutes(10));
-        range(problems, "call deadline", callDeadline, Duration.ofMillis(1), Duration.ofDays(1));
+        range(problems, "electionTimeout", election, Duration.ofMillis(1), Duration.ofMinutes(10));
+        range(problems, "callDeadline", callDeadline, Duration.ofMillis(1), Duration.ofDays(1));
         if (heartbeat.compareTo(tick) < 0) {
             problems.add("heartbeat " + millis(heartbeat) + " must be at least one tick (" + millis(tick) + ")");
         }
         if (election.compareTo(heartbeat.multipliedBy(4)) < 0) {
             problems.add(
-                    "election " + millis(election) + " must be at least 4 × heartbeat (" + millis(heartbeat) + ")");
+                    "electionTimeout " + millis(election) + " must be at least 4 × heartbeat (" + millis(heartbeat) + ")");
         }
         if (!lease.isZero() && (lease.compareTo(heartbeat.multipliedBy(2)) < 0 || lease.compareTo(election) > 0)) {
             problems.add("lease " + millis(lease) + " must be zero, or at least 2 × heartbeat (" + millis(heartbeat)

@@ -80,7 +80,7 @@ class SettingsTest {
                         .withHeartbeat(Duration.ofMillis(100))
                         .withElectionTimeout(Duration.ofMillis(200))
                         .problems())
-                .containsExactly("election 200 ms must be at least 4 × heartbeat (100 ms)");
+                .containsExactly("electionTimeout 200 ms must be at least 4 × heartbeat (100 ms)");
     }
 
     @Test
@@ -339,7 +339,7 @@ class SettingsTest {
                                         "transport(…) is missing: configure the node with a NettyTransport",
                                         "group 0 must be positive",
                                         "bind: address 'nowhere' must look like host:port",
-                                        "election 60 ms must be at least 4 × heartbeat (50 ms)",
+                                        "electionTimeout 60 ms must be at least 4 × heartbeat (50 ms)",
                                         "alpha 0 must be between 1 and 65536"));
     }
 }

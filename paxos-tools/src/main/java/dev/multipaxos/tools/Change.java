@@ -62,7 +62,7 @@ final class Change {
                 throw new CommandFailed(
                         CommandFailed.USAGE,
                         target.group() == null
-                                ? "the members are hosts, which this command does not change. A new host adds itself when it is started with join; then run 'members spread'. 'members retire ID' moves the groups off a host and removes it"
+                                ? "the members are hosts, which this command does not change. A new host adds itself when it is started with cluster or join; then run 'members spread'. 'members retire ID' moves the groups off a host and removes it"
                                 : "only the catalog changes the members of a hosted group: use 'members move' or 'members replicas'");
             }
             Operator operator = target.operator();

@@ -21,7 +21,7 @@ final class ChangeCommands {
             sortOptions = false,
             abbreviateSynopsis = true,
             description = "Adds nodes as members. Each node must already be running, and must have been"
-                    + " started with join on an empty directory.",
+                    + " started with join on an empty directory. A node that starts with cluster normally adds itself.",
             footer = {"", "Example: ${ROOT-COMMAND-NAME} members add 4 --at db1:7001,db2:7001"})
     static final class Add implements Callable<Integer> {
         @ParentCommand
@@ -72,7 +72,7 @@ final class ChangeCommands {
             abbreviateSynopsis = true,
             description = "Replaces members with new nodes in one step. The old members do not have to be"
                     + " running. The new nodes must already be running, and must have been started"
-                    + " with join on an empty directory.",
+                    + " with cluster or join on an empty directory.",
             footer = {
                 "",
                 "Example: ${ROOT-COMMAND-NAME} members replace 3 4 --at db1:7001,db2:7001",

@@ -115,7 +115,7 @@ class ConfigurationRemediesTest extends RemedyTestBase {
             MembershipChange change = second.node().members().withZones(true).change(Set.of(), Set.of());
             eventually(() -> assertThat(change.progress())
                     .asString()
-                    .contains("current directory with join(new Member(1, address, zone)"));
+                    .contains("current directory with cluster(…) and zone(…), or with join(new Member(1, address, zone)"));
             restartFirstWithZone(cluster);
             change.future().join();
             eventually(() -> assertThat(second.status().membership().zones()).containsEntry(1, "zone-1"));

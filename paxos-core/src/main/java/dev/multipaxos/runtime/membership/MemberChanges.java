@@ -385,7 +385,8 @@ public final class MemberChanges implements MembershipHandler, Deadlines.Task {
                         0,
                         "node " + node
                                 + " has not reported a zone, but the quorums are to count zones: restart it on its"
-                                + " current directory with join(new Member(" + node + ", address, zone), …)");
+                                + " current directory with cluster(…) and zone(…), or with join(new Member(" + node
+                                + ", address, zone), …)");
             }
             zones.add(zone);
             voters.add(new Voter(node, storage, zone));

@@ -24,7 +24,7 @@ class NodeStartTest {
     void a_joining_node_that_advertises_loopback_to_remote_seeds_gets_advice_on_its_address() {
         assertThat(NodeStart.unreachable("localhost:7004", List.of("127.0.0.1:7001", "db2:7002")))
                 .startsWith("this node advertises the address localhost:7004, where only its own machine"
-                        + " can reach it, but [db2:7002] are on other machines: pass join(…) an address");
+                        + " can reach it, but [db2:7002] are on other machines: pass cluster(…) or join(…) an address");
         assertThat(NodeStart.unreachable("db4:7004", List.of("db2:7002"))).isEmpty();
         assertThat(NodeStart.unreachable("127.0.0.1:7004", List.of("localhost:7001")))
                 .isEmpty();
