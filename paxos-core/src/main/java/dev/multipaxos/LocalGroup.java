@@ -55,7 +55,8 @@ public interface LocalGroup<C, R extends @Nullable Object> extends GroupHandle<C
      * leader remains the leader. A node's priority, a group's {@linkplain PaxosGroup#prefer preferred leader} or the
      * load of the hosts may move the leadership again later.
      *
-     * @param member the id of the new leader; the call has no effect if that member already leads
+     * @param member the id of the new leader, or for a {@link PaxosGroup} the id of its host. The call has no effect if
+     *     that member already leads
      * @return a future that completes with the new leader's id once this replica learns of that leader. The id differs
      *     from {@code member} if the requested member failed during the transfer. The future fails immediately with
      *     {@link PaxosException.Overloaded}, or later with {@link PaxosException.NodeStopped} or {@link
