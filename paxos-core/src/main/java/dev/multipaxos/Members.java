@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A request lists only the nodes to add to or remove from the current membership, and requests are applied one at a
  * time. Two operators therefore cannot undo each other's changes. To reverse a change, request a second one. Ids are
  * never reused, so a node that was removed by mistake must join as a new node, with an empty directory. The new
- * membership uses majority quorums unless {@link #withQuorums} specifies other quorum sizes, so a cluster with custom
- * quorums needs that call in each change.
+ * membership uses majority quorums unless {@link #withQuorums} specifies other quorum sizes. A cluster with custom
+ * quorums refuses a change without that call.
  *
  * <p>A change waits until these conditions hold, and {@link MembershipChange#progress} reports what it waits for:
  *
