@@ -11,6 +11,7 @@ import dev.multipaxos.transport.netty.tls.Certificates;
 import dev.multipaxos.util.OneLineLog;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelOption;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +29,7 @@ public record TransportState(Channel listening, InboundConnections inboundConnec
     private static final Logger LOG = OneLineLog.of("dev.multipaxos.transport.netty.NettyTransport");
 
     /**
-     * Starts listening on an address.
+     * Starts listening on an address. Connections wait in the backlog of the kernel until {@link #accept} is called.
      *
      * @param inboundConnections handles inbound connections
      * @param certificates the TLS context, or null for plaintext
@@ -51,7 +52,10 @@ public record TransportState(Channel listening, InboundConnections inboundConnec
         }
         EventLoops loops =
                 new EventLoops(options.eventLoopThreads(), options.nativeEpoll(), usesHeap, "paxos-netty", Level.INFO);
-        ChannelFuture bound = loops.server(inboundConnections).bind(local).awaitUninterruptibly();
+        ChannelFuture bound = loops.server(inboundConnections)
+                .option(ChannelOption.AUTO_READ, false)
+                .bind(local)
+                .awaitUninterruptibly();
         if (!bound.isSuccess()) {
             loops.close();
             throw new IOException(
@@ -95,6 +99,11 @@ public record TransportState(Channel listening, InboundConnections inboundConnec
                             ? "give all members certificates (NettyTransport.tls)"
                             : "start without Tls.withPlainToo once all members and clients have certificates");
         }
+    }
+
+    /** Begins to accept connections. */
+    public void accept() {
+        listening.config().setAutoRead(true);
     }
 
     /** {@return the listening port} */
