@@ -3,8 +3,6 @@ package peerbench;
 import static peerbench.Results.put;
 
 import java.io.IOException;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -15,11 +13,6 @@ import java.util.Map;
 final class Visit {
     static final int ACCOUNTS = 1_000;
     static final long BALANCE = 100_000;
-
-    /** Identifies the rows of this run, because several runs may append to one file. */
-    @SuppressWarnings("TimeInStaticInitializer") // One time stamp identifies the whole run.
-    private static final String RUN =
-            Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
 
     private final Bank bank;
     private final BankPlan plan;
@@ -91,7 +84,6 @@ final class Visit {
         row.put("variant", variant.text() + suffix);
         row.put("version", bank.version().replace(' ', '_'));
         row.put("clients", Integer.toString(clients));
-        row.put("run", RUN);
         row.put("round", Integer.toString(round));
         return row;
     }

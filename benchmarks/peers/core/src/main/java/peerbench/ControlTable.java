@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.function.BiFunction;
 
 /**
- * Divides the {@link Slices} and the warm-up of the first variant by those of each other one. If a variant has the
- * option {@link #CONTROL}, the table also says which differences are beyond the one between that variant and the first.
+ * Divides the {@link Slices} and the warm-up of the first variant by those of each other one in the same run. If a
+ * variant has the option {@link #CONTROL}, the table also says which differences are beyond that variant's.
  */
 final class ControlTable {
     /** Marks a second cluster of the first variant. It changes nothing else. */
@@ -43,11 +43,13 @@ final class ControlTable {
 
     private void add(List<Rounds> systems, String figure, BiFunction<Rounds, Rounds, Ratio> divide) {
         Rounds own = systems.get(0);
-        Rounds control = systems.stream()
+        List<Rounds> others =
+                systems.stream().skip(1).filter(own::sharesRoundWith).toList();
+        Rounds control = others.stream()
                 .filter(system -> system.text("variant").contains(CONTROL))
                 .findFirst()
                 .orElse(null);
-        for (Rounds other : systems.subList(1, systems.size())) {
+        for (Rounds other : others) {
             Ratio ratio = divide.apply(own, other);
             table.add(
                     own.text("step"),

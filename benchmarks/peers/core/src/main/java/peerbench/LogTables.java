@@ -75,7 +75,7 @@ final class LogTables {
         for (String variant : List.of(REMOTE, CONTROL, "jraft", "ratis", "etcd")) {
             table.add(
                     Variant.title(variant),
-                    format("%.1f", rounds(variant, "idle").median(Steps.CORE_PERCENT)));
+                    format("%.1f", rounds(variant, Idle.STEP).median(Cluster.CORE_PERCENT)));
         }
         return table.lines();
     }
@@ -98,12 +98,19 @@ final class LogTables {
         Rounds above = rounds(own, step + Slices.SUFFIX);
         for (String other : others) {
             Rounds below = rounds(other, step + Slices.SUFFIX);
-            Ratio ratio = figure.equals(P50) ? above.medianRatio(below, figure) : above.ratioOfMeans(below, figure);
-            table.add(
-                    other.equals(others[0]) ? title : "",
-                    title(other),
-                    other.equals(AERON) ? new Ratio(ratio.value(), Double.NaN, Double.NaN) : ratio);
+            table.add(other.equals(others[0]) ? title : "", title(other), ratio(above, below, figure));
         }
+    }
+
+    /** Aeron has a run of its own, so its slices cannot be paired with those of another system. */
+    private static Ratio ratio(Rounds above, Rounds below, Figure figure) {
+        boolean isTime = figure.equals(P50);
+        if (below.text("variant").equals(AERON)) {
+            double value =
+                    isTime ? above.median(figure) / below.median(figure) : above.mean(figure) / below.mean(figure);
+            return new Ratio(value, Double.NaN, Double.NaN);
+        }
+        return isTime ? above.medianRatio(below, figure) : above.ratioOfMeans(below, figure);
     }
 
     List<String> writes() throws IOException {

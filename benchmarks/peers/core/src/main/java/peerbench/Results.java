@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,6 +15,9 @@ import java.util.stream.Collectors;
 /** The results, with one row per measurement. Each row is stored in a file as one line of key=value pairs. */
 final class Results {
     final List<Map<String, String>> rows = new ArrayList<>();
+
+    /** Identifies the rows that this instance records, because several runs may append to one file. */
+    private final String run = Instant.now().toString();
 
     void read(List<String> files) throws IOException {
         for (String file : files) {
@@ -40,6 +44,7 @@ final class Results {
 
     /** Adds a row and appends it to the file immediately, so that the row is not lost if a later measurement fails. */
     void record(Map<String, String> row, Path file) throws IOException {
+        row.put("run", run);
         rows.add(row);
         String line = row.entrySet().stream()
                 .map(e -> e.getKey() + "=" + e.getValue())

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Random;
 
 /**
- * Gives one step to running clusters in turn, in slices that are too short for the machine's speed to change much. The
+ * Gives each step to running clusters in turn, in slices that are too short for the machine's speed to change much. The
  * slices of one round have the same random length, and a random order.
  */
 final class Slices {
@@ -23,11 +23,24 @@ final class Slices {
     private final Random random = new Random(1);
     private final Measurement measurement;
 
+    /** The running clusters that support each step. */
+    private final Map<String, List<Cluster>> supporting = new LinkedHashMap<>();
+
     Slices(Measurement measurement) {
         this.measurement = measurement;
     }
 
-    void measure(List<Cluster> clusters, String step, int rounds) throws Exception {
+    void add(String step, Cluster cluster) {
+        supporting.computeIfAbsent(step, first -> new ArrayList<>()).add(cluster);
+    }
+
+    void measure(int rounds) throws Exception {
+        for (Map.Entry<String, List<Cluster>> step : supporting.entrySet()) {
+            measure(step.getValue(), step.getKey(), rounds);
+        }
+    }
+
+    private void measure(List<Cluster> clusters, String step, int rounds) throws Exception {
         List<Cluster> order = new ArrayList<>(clusters);
         for (int round = 1; round <= rounds; round++) {
             double seconds = random.nextDouble(SECONDS_MIN, SECONDS_MAX);

@@ -47,7 +47,7 @@ final class Start extends Measurement {
         Map<String, String> row = row(cluster, step, round);
         double cpu = cluster.replicaCpu();
         row.putAll(cluster.loader.ask("load " + step + " 0 " + seconds, seconds + LIMIT_SECONDS));
-        put(row, Steps.CORE_PERCENT, 100 * (cluster.replicaCpu() - cpu) / seconds / cluster.replicas.size());
+        put(row, Cluster.CORE_PERCENT, cluster.corePercent(cpu, seconds));
         record(row);
     }
 

@@ -35,7 +35,7 @@ final class StartTables {
                     ratio(rounds, peer, "p50us"),
                     range(rounds, "p99us", 1e3, "%.0f"),
                     ratio(rounds, peer, "p99us"),
-                    format("%.1f", rounds.median(Steps.CORE_PERCENT)));
+                    format("%.1f", rounds.median(Cluster.CORE_PERCENT)));
         }
         return table.lines();
     }

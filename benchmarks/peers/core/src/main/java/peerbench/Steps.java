@@ -2,10 +2,8 @@ package peerbench;
 
 import static peerbench.Results.put;
 
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,14 +13,10 @@ import java.util.Map;
  * latency and resource usage.
  */
 final class Steps extends Measurement {
-    /** The key of a replica's CPU time, as a percentage of one core. It includes the JIT compilers. */
-    static final String CORE_PERCENT = "corepercent";
-
     /** The clusters that keep running between rounds if {@code --together} is set. */
     private final Map<Variant, Cluster> running = new LinkedHashMap<>();
 
-    /** The running clusters that support each step. */
-    private final Map<String, List<Cluster>> supporting = new LinkedHashMap<>();
+    private final Slices slices = new Slices(this);
 
     Steps(Settings settings, Results results) {
         super(settings, results);
@@ -78,33 +72,14 @@ final class Steps extends Measurement {
     @Override
     void finish() throws Exception {
         try {
-            for (Map.Entry<String, List<Cluster>> step : supporting.entrySet()) {
-                new Slices(this).measure(step.getValue(), step.getKey(), (int) settings.number("slices", 0));
-            }
+            slices.measure((int) settings.number("slices", 0));
             if (settings.has("idle")) {
-                idle(settings.number("idle", 0));
+                Idle.measure(this, running.values(), settings.number("idle", 0));
             }
         } finally {
             for (Cluster cluster : running.values()) {
                 cluster.close();
             }
-        }
-    }
-
-    /** Leaves all clusters idle for some time, and then measures their CPU time for the same time. */
-    private void idle(double seconds) throws Exception {
-        Thread.sleep((long) (seconds * 1e3));
-        Map<Cluster, Double> before = new HashMap<>();
-        running.values().forEach(cluster -> before.put(cluster, cluster.replicaCpu()));
-        Thread.sleep((long) (seconds * 1e3));
-        for (Cluster cluster : running.values()) {
-            Map<String, String> row = row(cluster, "idle", 1);
-            put(row, "ms", seconds * 1e3);
-            put(
-                    row,
-                    CORE_PERCENT,
-                    100 * (cluster.replicaCpu() - before.get(cluster)) / seconds / cluster.env.replicas());
-            record(row);
         }
     }
 
@@ -125,7 +100,7 @@ final class Steps extends Measurement {
             if (row != null) {
                 record(row);
                 if (round == 1 && running.containsValue(cluster)) {
-                    supporting.computeIfAbsent(step, first -> new ArrayList<>()).add(cluster);
+                    slices.add(step, cluster);
                 }
             }
         }

@@ -40,7 +40,7 @@ final class SummaryTable {
                 List.of(JGROUPS));
         summary.add(
                 "CPU of a member in that minute, as a share of a core",
-                new Source("minute", StartTables.LIGHT_LOAD, Steps.CORE_PERCENT, 1, "%.1f %%"),
+                new Source("minute", StartTables.LIGHT_LOAD, Cluster.CORE_PERCENT, 1, "%.1f %%"),
                 List.of(JGROUPS));
         summary.add(
                 "restart of one member until it serves", new Source("start", "restart", "ms", 1e3, "%.2f s"), starters);

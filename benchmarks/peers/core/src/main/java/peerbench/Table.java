@@ -46,23 +46,29 @@ final class Table {
     private static final List<Column> TIMES =
             List.of(STEP, SYSTEM, VERSION, RUNS, spread("ms, median", "ms", "%.0f"), new Column("more", Table::more));
 
+    private static final List<Column> IDLE =
+            List.of(STEP, SYSTEM, VERSION, RUNS, median("CPU of a replica, % of a core", Cluster.CORE_PERCENT, "%.1f"));
+
     private Table() {}
 
     static void print(List<Map<String, String>> rows, PrintStream out) {
         Map<String, Rounds> loads = new TreeMap<>();
         Map<String, Rounds> times = new TreeMap<>();
+        Map<String, Rounds> idle = new TreeMap<>();
         for (Map<String, String> row : rows) {
             if (row.get("step").endsWith(Slices.SUFFIX)) {
                 continue;
             }
             String key = row.get("step") + "|" + payload(row) + "|" + row.get("variant");
-            Map<String, Rounds> table = row.containsKey("ops") ? loads : times;
+            Map<String, Rounds> table =
+                    row.containsKey("ops") ? loads : row.get("step").equals(Idle.STEP) ? idle : times;
             table.computeIfAbsent(key, k -> new Rounds(new ArrayList<>()))
                     .rows()
                     .add(row);
         }
         MarkdownTable.of(LOADS, loads.values()).withDashes().print(out);
         MarkdownTable.of(TIMES, times.values()).print(out);
+        MarkdownTable.of(IDLE, idle.values()).print(out);
         ControlTable.of(rows).print(out);
     }
 
@@ -85,7 +91,6 @@ final class Table {
                         rounds.median("cpuseconds"), rounds.median("jitseconds"));
             case "failover" ->
                 format("longest gap %.0f ms, empty start %.0f ms", rounds.median("gapms"), rounds.median("freshms"));
-            case "idle" -> format("%.1f %% of a core for each replica", rounds.median(Steps.CORE_PERCENT));
             default -> "";
         };
     }
