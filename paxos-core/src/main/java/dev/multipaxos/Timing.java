@@ -191,8 +191,8 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
             problems.add("heartbeat " + millis(heartbeat) + " must be at least one tick (" + millis(tick) + ")");
         }
         if (election.compareTo(heartbeat.multipliedBy(4)) < 0) {
-            problems.add(
-                    "electionTimeout " + millis(election) + " must be at least 4 × heartbeat (" + millis(heartbeat) + ")");
+            problems.add("electionTimeout " + millis(election) + " must be at least 4 × heartbeat (" + millis(heartbeat)
+                    + ")");
         }
         if (!lease.isZero() && (lease.compareTo(heartbeat.multipliedBy(2)) < 0 || lease.compareTo(election) > 0)) {
             problems.add("lease " + millis(lease) + " must be zero, or at least 2 × heartbeat (" + millis(heartbeat)

@@ -189,8 +189,9 @@ final class NewMember {
             output.line("Create the other members in the same way, each with its own --node, and with" + " --founding "
                     + name);
         }
-        output.line("Then start all of them with cluster(…), or with fixed ids: member(" + node + ", " + QuorumLayout.expression(membership) + ")"
-                + (alpha == null ? "" : ", Limits.alpha " + alpha) + ". " + command);
+        output.line("Then start all of them with cluster(…), or with fixed ids: member(" + node + ", "
+                + QuorumLayout.expression(membership) + ")" + (alpha == null ? "" : ", Limits.alpha " + alpha) + ". "
+                + command);
     }
 
     boolean allowsIncomplete() {

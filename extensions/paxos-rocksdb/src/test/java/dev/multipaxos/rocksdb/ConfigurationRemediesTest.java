@@ -113,9 +113,11 @@ class ConfigurationRemediesTest extends RemedyTestBase {
             eventually(() -> assertThat(second.health().toString()).doesNotContain("zone"));
         } else {
             MembershipChange change = second.node().members().withZones(true).change(Set.of(), Set.of());
-            eventually(() -> assertThat(change.progress())
-                    .asString()
-                    .contains("current directory with cluster(…) and zone(…), or with join(new Member(1, address, zone)"));
+            eventually(
+                    () -> assertThat(change.progress())
+                            .asString()
+                            .contains(
+                                    "current directory with cluster(…) and zone(…), or with join(new Member(1, address, zone)"));
             restartFirstWithZone(cluster);
             change.future().join();
             eventually(() -> assertThat(second.status().membership().zones()).containsEntry(1, "zone-1"));

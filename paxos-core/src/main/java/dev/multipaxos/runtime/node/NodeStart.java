@@ -171,7 +171,8 @@ public final class NodeStart {
         return elsewhere.isEmpty() || !Address.isLoopback(address)
                 ? ""
                 : "this node advertises the address " + address + ", where only its own machine can reach it, but "
-                        + elsewhere + " are on other machines: pass cluster(…) or join(…) an address that they can reach,"
+                        + elsewhere
+                        + " are on other machines: pass cluster(…) or join(…) an address that they can reach,"
                         + " and set the listen address with bind(\"0.0.0.0:port\") if it differs";
     }
 

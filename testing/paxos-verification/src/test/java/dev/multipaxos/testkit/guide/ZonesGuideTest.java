@@ -111,7 +111,12 @@ class ZonesGuideTest {
         PaxosNode<Lockers.Take, String> node = nodes.get(0);
 
         node.members().withZones(true).change(Set.of(), Set.of()).future().join();
-        node.members().withZones(true).withQuorums(3, 1).change(Set.of(), Set.of()).future().join();
+        node.members()
+                .withZones(true)
+                .withQuorums(3, 1)
+                .change(Set.of(), Set.of())
+                .future()
+                .join();
 
         Cluster.await(() -> node.status().membership().phase2() == 1);
         assertThat(node.status().membership().zones()).hasSize(3);
