@@ -13,6 +13,7 @@ plugins:
   - search:
       separator: '[\s\-,:!=\[\]()"`/.]+' # finds "replace" in members().replace(3, 4)
 validation:
+  nav: {omitted_files: ignore} # the decision records and source files are reached by links
   links: {anchors: warn, unrecognized_links: warn}
 markdown_extensions:
   - tables
