@@ -552,6 +552,7 @@
           <doclint>none</doclint>
           <detectJavaApiLink>false</detectJavaApiLink>
           <quiet>true</quiet>
+          <bottom>Licensed under the Apache License, Version 2.0.</bottom>
           <excludePackageNames>dev.multipaxos.crypto:dev.multipaxos.util:dev.multipaxos.operator.*:dev.multipaxos.requestids:dev.multipaxos.sender:dev.multipaxos.service:dev.multipaxos.sql.*:dev.multipaxos.wire:dev.multipaxos.wire.*:dev.multipaxos.work:dev.multipaxos.runtime:dev.multipaxos.runtime.*:dev.multipaxos.ranges.*:dev.multipaxos.storage.*:dev.multipaxos.transport.netty.*</excludePackageNames>
         </configuration>
         <executions>
