@@ -10,7 +10,9 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.transport.netty.io.Frame;
 import dev.multipaxos.transport.netty.io.RawSocket;
 import dev.multipaxos.transport.netty.tls.Authority;
+import dev.multipaxos.transport.netty.tls.Certificates;
 import dev.multipaxos.transport.netty.tls.DiagnosticTrustManager;
+import dev.multipaxos.transport.netty.tls.TlsDiagnostics;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.Hello;
@@ -19,6 +21,8 @@ import io.netty.handler.ssl.OpenSsl;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -28,8 +32,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
@@ -389,6 +395,39 @@ class TlsTest extends LeakChecked {
         assertThat(loggedTimes(Level.WARN, warning)).isEqualTo(1);
         listen("0.0.0.0:0", NettyTransport.tls(node(1).withPlainToo(true), OPTIONS));
         assertThat(loggedTimes(Level.WARN, warning)).isEqualTo(2);
+    }
+
+    /** A client that prefers another server closes its connection, and cannot encrypt its alert yet. */
+    @Test
+    void a_client_that_abandons_its_handshake_is_not_reported_as_rejected() throws Exception {
+        SSLEngine client = SSLContext.getDefault().createSSLEngine();
+        client.setUseClientMode(true);
+        ByteBuffer hello = ByteBuffer.allocate(client.getSession().getPacketBufferSize());
+        client.wrap(ByteBuffer.allocate(0), hello);
+        byte[] userCanceled = {21, 3, 3, 0, 2, 1, 90};
+        try (FakeNode server = FakeNode.started(1, NettyTransport.tls(node(1), OPTIONS));
+                Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port)) {
+            socket.getOutputStream().write(hello.array(), 0, hello.position());
+            assertThat(socket.getInputStream().read()).as("the server's hello").isEqualTo(22);
+            socket.getOutputStream().write(userCanceled);
+
+            server.await("the warning", () -> server.log("was not admitted"));
+            assertThat(server.log("this side rejected")).isFalse();
+            assertThat(server.log("it closed the connection during the TLS handshake"))
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void a_failure_without_a_message_is_reported_by_its_class() throws Exception {
+        Certificates own =
+                Objects.requireNonNull(NettyTransport.tls(node(1), OPTIONS).loadCertificates());
+        try {
+            assertThat(TlsDiagnostics.text(new SSLException(new BufferUnderflowException()), own.own()))
+                    .endsWith("java.nio.BufferUnderflowException");
+        } finally {
+            own.close();
+        }
     }
 
     private static void listen(String bind, NettyTransport transport) throws IOException {

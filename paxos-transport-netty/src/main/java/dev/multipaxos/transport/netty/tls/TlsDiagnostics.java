@@ -9,6 +9,7 @@ import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
@@ -40,7 +41,7 @@ public final class TlsDiagnostics {
                     + " migrates to TLS, its members need Tls.withPlainToo(true)";
         } else if (alert != null) {
             return "it rejected the TLS handshake: " + meaning(alert, own) + ". See its log for details";
-        } else if (isClosed(failure)) {
+        } else if (isClosed(failure) || isUnencryptedAlert(failure)) {
             return "it closed the connection during the TLS handshake; it may not use TLS, or its log may"
                     + " give the reason";
         }
@@ -55,6 +56,11 @@ public final class TlsDiagnostics {
     private static boolean isClosed(Throwable failure) {
         return failure instanceof ClosedChannelException
                 || String.valueOf(failure.getMessage()).startsWith("Connection closed while SSL/TLS handshake");
+    }
+
+    /** A peer that gives up before it has the keys sends the two bytes of an alert, which the JDK tries to decrypt. */
+    private static boolean isUnencryptedAlert(Throwable failure) {
+        return String.valueOf(failure.getMessage()).contains("AEAD cipher fragment (2)");
     }
 
     /**
@@ -90,7 +96,7 @@ public final class TlsDiagnostics {
             }
             deepest = cause;
         }
-        String message = String.valueOf(deepest.getMessage());
+        String message = Objects.requireNonNullElse(deepest.getMessage(), deepest.toString());
         boolean showsNone = message.endsWith("Empty client certificate chain");
         return showsNone ? "it presented no certificate" : PeerText.oneLine(message);
     }
