@@ -58,9 +58,10 @@ public final class TlsDiagnostics {
                 || String.valueOf(failure.getMessage()).startsWith("Connection closed while SSL/TLS handshake");
     }
 
-    /** A peer that gives up before it has the keys sends the two bytes of an alert, which the JDK tries to decrypt. */
+    /** A peer that gives up before it has the keys sends the two bytes of an alert, which JDK 17 tries to decrypt. */
     private static boolean isUnencryptedAlert(Throwable failure) {
-        return String.valueOf(failure.getMessage()).contains("AEAD cipher fragment (2)");
+        String message = why(failure);
+        return message.contains("AEAD cipher fragment (2)") || message.contains("Unexpected plaintext alert");
     }
 
     /**
