@@ -50,7 +50,9 @@ public interface SnapshotStore {
     /**
      * Starts writing a snapshot that is <i>unverified</i> ("on trial") after its commit. Until {@link #settle}, {@link
      * #latest} does not return it, and the previous snapshot is retained. Only a group's newest snapshot can be
-     * unverified. The default calls {@link #create}, so there is no fallback if {@code restore} fails on the snapshot.
+     * unverified. While a verified snapshot exists, the store may delete the unverified one as soon as a writer for the
+     * same or a later slot is created. The default calls {@link #create}, so there is no fallback if {@code restore}
+     * fails on the snapshot.
      */
     default Writer createOnTrial(int group, long slot) throws StorageException {
         return create(group, slot);

@@ -46,6 +46,14 @@ public final class SnapshotJob implements Job {
         }
     }
 
+    /** Reports that the snapshot to promote no longer exists. The store deletes it to make room for another one. */
+    record Gone(SnapshotStore.Id id) implements LoopEvent<SnapshotEvents> {
+        @Override
+        public void deliverTo(SnapshotEvents loop) {
+            loop.snapshots().onGone(id);
+        }
+    }
+
     /** Reports that an attempt has failed without changing any state. */
     public record Failed(long slot, Throwable why) implements LoopEvent<SnapshotEvents> {
         @Override
@@ -126,7 +134,7 @@ public final class SnapshotJob implements Job {
         unverified = first;
     }
 
-    /** Promotes an unverified snapshot. The result is {@link Settled} or {@link Failed}. Called by the loop. */
+    /** Promotes an unverified snapshot, and reports {@link Settled}, {@link Gone} or {@link Failed}. */
     void settle(SnapshotStore.Id id) {
         synchronized (lock) {
             settled = id;
@@ -271,9 +279,11 @@ public final class SnapshotJob implements Job {
     /** Reads the snapshot first, because it may have been written long ago, and its fallback is deleted next. */
     private void settleNow(SnapshotStore.Id id) {
         try (SnapshotStore.Reader reader = store.open(id)) {
-            if (reader != null) {
-                SnapshotStore.verify(reader);
+            if (reader == null) { // If the cause is a fault of the disk, the store has reported it.
+                mailbox.add(new Gone(id));
+                return;
             }
+            SnapshotStore.verify(reader);
             store.settle(id);
             mailbox.add(new Settled(id));
         } catch (StorageException e) {

@@ -204,6 +204,8 @@ final class SnapshotReceiver {
         } catch (StorageException e) {
             retreat(id.slot(), e, nowNanos);
             return;
+        } finally {
+            host.onFetchBegun();
         }
         IncomingSnapshot started = new IncomingSnapshot(id, writer, from, partBytesMax, host, nowNanos);
         incoming = started;

@@ -64,6 +64,11 @@ final class SnapshotVerification {
         snapshot = id;
     }
 
+    /** {@return whether the snapshot of this slot waits for its promotion} */
+    boolean isUnverified(long slot) {
+        return snapshot != null && snapshot.slot() == slot;
+    }
+
     /** {@return the unverified snapshot that must now be promoted; null if there is none} It is returned only once. */
     SnapshotStore.@Nullable Id takeSnapshotToPromote() {
         SnapshotStore.Id over = isOn ? null : snapshot;

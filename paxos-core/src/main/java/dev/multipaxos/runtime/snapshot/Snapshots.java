@@ -74,6 +74,7 @@ public final class Snapshots implements Deadlines.Task {
     private final StorePoller storePoller = new StorePoller();
 
     private boolean taking; // Whether a snapshot is being taken or promoted.
+    private boolean isOverlappedByFetch; // Whether a fetch has begun during that snapshot.
     private boolean isPartial; // Whether the state machine left a part of its snapshot unread, and may lack state.
     private boolean wanted; // Whether a member needs the snapshot in progress.
     private boolean isDueForSpace; // Whether low disk space calls for a snapshot.
@@ -273,6 +274,27 @@ public final class Snapshots implements Deadlines.Task {
         succeeded();
     }
 
+    /** Takes a new snapshot instead of the one that was to be promoted, unless a member's snapshot has replaced it. */
+    void onGone(SnapshotStore.Id id) {
+        if (id.slot() < view.slot()) {
+            succeeded();
+        } else {
+            trim.discarded(id.slot());
+            begin();
+        }
+    }
+
+    /**
+     * Handles the start of a fetch, for which the store may have deleted the unverified snapshot. A caller who asks for
+     * a snapshot then needs a new one, even if no slot was executed since.
+     */
+    void onFetchBegun() {
+        isOverlappedByFetch = taking;
+        if (snapshotVerification.isUnverified(view.slot())) {
+            trim.discarded(view.slot());
+        }
+    }
+
     /** Starts a snapshot for a waiting call, unless one is in progress. */
     void onRequested() {
         if (!taking) {
@@ -419,6 +441,9 @@ public final class Snapshots implements Deadlines.Task {
     private void end() {
         taking = false;
         wanted = false;
+        if (isOverlappedByFetch) {
+            onFetchBegun();
+        }
         checkTrim();
         if (requests.hasWaiting()) {
             begin();

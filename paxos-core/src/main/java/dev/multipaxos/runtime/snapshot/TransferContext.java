@@ -27,6 +27,9 @@ interface TransferContext {
         takeSnapshot(false);
     }
 
+    /** Reports that the store was asked for a writer, and may have deleted the unverified snapshot to make room. */
+    default void onFetchBegun() {}
+
     /**
      * Restores the state machine from a snapshot. The result is reported to {@link TransferJob#installed} or {@link
      * TransferJob#notInstalled}.

@@ -78,6 +78,13 @@ public final class TransferJob implements Job, LogReader.Transfers {
         }
     }
 
+    private record FetchBegun() implements LoopEvent<SnapshotEvents> {
+        @Override
+        public void deliverTo(SnapshotEvents loop) {
+            loop.snapshots().onFetchBegun();
+        }
+    }
+
     /** A backup no longer needs the log. */
     private record LogReleased() implements LoopEvent<SnapshotEvents> {
         @Override
@@ -222,6 +229,11 @@ public final class TransferJob implements Job, LogReader.Transfers {
                 retry.begin(time.nanoTime());
             }
             mailbox.add(new Wanted(again));
+        }
+
+        @Override
+        public void onFetchBegun() {
+            mailbox.add(new FetchBegun());
         }
 
         @Override

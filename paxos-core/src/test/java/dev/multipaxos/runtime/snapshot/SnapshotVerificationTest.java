@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.snapshot;
 import static dev.multipaxos.runtime.snapshot.SnapshottingNode.NEW;
 import static dev.multipaxos.runtime.snapshot.SnapshottingNode.RETENTION;
 import static dev.multipaxos.runtime.snapshot.SnapshottingNode.restored;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.core.Record;
@@ -109,6 +110,62 @@ class SnapshotVerificationTest {
         }
         assertThat(node.taken).containsExactly(5L, 6L);
         assertThat(node.trimmedUpTo()).isEqualTo(6);
+    }
+
+    /** The store may delete it when a fetch begins, or an attempt that then fails. */
+    @Test
+    void an_unverified_snapshot_that_made_room_for_another_is_replaced_at_once_without_a_failure() throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION.withSnapshotEveryBytes(0), NEW);
+        node.snapshotAt(5);
+        store.forget(requireNonNull(store.onTrial(1)));
+        node.grow(10_000);
+        assertThat(node.taken).containsExactly(5L, 5L);
+        assertThat(node.trimmedUpTo()).isEqualTo(5);
+        assertThat(node.snapshots().isDamaged()).isFalse();
+    }
+
+    @Test
+    void an_unverified_snapshot_is_promoted_if_a_fetch_has_left_it_in_place() throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION.withSnapshotEveryBytes(0), NEW);
+        node.snapshotAt(5);
+        node.snapshots().onFetchBegun();
+        node.grow(10_000);
+        assertThat(node.taken).containsExactly(5L);
+        assertThat(node.trimmedUpTo()).isEqualTo(5);
+    }
+
+    @Test
+    void a_fetch_that_begins_before_a_snapshot_is_reported_makes_only_the_next_request_write_again() throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
+        node.executeUpTo(5);
+        CompletableFuture<Long> first = node.ask();
+        node.runApplier();
+        node.job.writeNext();
+        store.forget(requireNonNull(store.onTrial(1)));
+        node.snapshots().onFetchBegun();
+        node.work();
+        assertThat(first).isCompletedWithValue(5L);
+
+        node.snapshotAt(5);
+        node.snapshotAt(5);
+        assertThat(node.taken).containsExactly(5L, 5L);
+        assertThat(store.onTrial(1)).isNotNull();
+    }
+
+    @Test
+    void a_promotion_is_dropped_if_the_snapshot_of_a_member_has_replaced_the_snapshot() throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION.withSnapshotEveryBytes(0), NEW);
+        node.snapshotAt(5);
+        node.isWriteStuck = true;
+        node.grow(10_000);
+        store.forget(requireNonNull(store.onTrial(1)));
+        node.snapshots().onInstalled(new Snapshots.View(9, 77));
+        node.isWriteStuck = false;
+        node.work();
+        assertThat(node.snapshots().isTaking()).isFalse();
+        assertThat(node.snapshots().repair().isPending()).isFalse();
+        assertThat(node.taken).containsExactly(5L);
+        assertThat(node.trimmedUpTo()).isEqualTo(9);
     }
 
     @Test

@@ -43,6 +43,7 @@ final class SnapshotsInMemory implements SnapshotStore {
     void forget(Id id) {
         ids.remove(id.slot());
         contents.remove(id);
+        unverified = id.equals(unverified) ? null : unverified;
     }
 
     @Override
@@ -64,6 +65,8 @@ final class SnapshotsInMemory implements SnapshotStore {
     public void settle(Id id) throws StorageException {
         if (settleFails) {
             throw new StorageException(StorageException.Code.IO_FAILED, "input/output error", null);
+        } else if (!contents.containsKey(id)) {
+            throw new StorageException(StorageException.Code.MISSING_FILE, id + " no longer exists", null);
         }
         unverified = null;
     }
@@ -71,7 +74,6 @@ final class SnapshotsInMemory implements SnapshotStore {
     @Override
     public boolean dismiss(Id id, boolean failed) {
         forget(id);
-        unverified = null;
         dismissed = true;
         restoreFailed |= failed;
         return true;

@@ -16,10 +16,13 @@ import dev.multipaxos.SnapshotTransfer;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.storage.FileStorage;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Proxy;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -28,6 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests snapshot transfers to a lagging node. The node stays offline until the other nodes have trimmed the slots that
@@ -178,6 +182,16 @@ class SnapshotTransfersTest {
                 .withSnapshotEveryBytes(4 << 10)
                 .withKeepBytes(0)
                 .withUnverifiedSnapshotLogBytes(0);
+        blockChunks();
+        leaveThreeBehind();
+        start(3);
+        await(() -> !cluster.node(3).status().snapshot().transfers().isEmpty());
+        int provider = cluster.node(3).status().snapshot().transfers().get(0).from();
+        await(() -> !cluster.node(provider).status().snapshot().transfers().isEmpty());
+        return provider;
+    }
+
+    private void blockChunks() {
         bulkIsFull = true;
         cluster.customizer = (id, builder) -> {
             Transport under = cluster.network.transport(id);
@@ -188,12 +202,6 @@ class SnapshotTransfersTest {
                             ? false
                             : method.invoke(under, arguments)));
         };
-        leaveThreeBehind();
-        start(3);
-        await(() -> !cluster.node(3).status().snapshot().transfers().isEmpty());
-        int provider = cluster.node(3).status().snapshot().transfers().get(0).from();
-        await(() -> !cluster.node(provider).status().snapshot().transfers().isEmpty());
-        return provider;
     }
 
     private void unblockAndAwaitCatchUp(PaxosNode<Long, Long> one) {
@@ -233,6 +241,42 @@ class SnapshotTransfersTest {
         await(() -> cluster.counter(provider).sum == sum);
         cluster.disk(provider).pretend(new DiskSpace(DiskSpace.Level.LOW, 1_000));
         await(() -> cluster.disk(provider).trimmedUpTo(1) > sent);
+        unblockAndAwaitCatchUp(one);
+    }
+
+    /** {@code FileStorage} deletes the unverified snapshot to make room for the one that the node fetches. */
+    @Test
+    @Tag("slow")
+    void a_snapshot_requested_during_a_fetch_exists_although_nothing_was_executed(@TempDir Path directory)
+            throws IOException {
+        paddingBytes = 0;
+        blockChunks();
+        PaxosNode<Long, Long> one = start(1);
+        PaxosNode<Long, Long> two = start(2);
+        cluster.retention = Retention.defaults();
+        PaxosNode<Long, Long> three = cluster.start(3, FileStorage.at(directory));
+        propose(three, 10);
+        awaitBootstrapped(one, two, three);
+        three.snapshot().join();
+        three.close();
+        FileStorage files = FileStorage.at(directory);
+        PaxosNode<Long, Long> restarted = cluster.start(3, files); // The start verifies the first snapshot.
+        propose(restarted, 10);
+        cluster.network.cut(3, 1);
+        cluster.network.cut(3, 2);
+        propose(one, 200);
+        long behind = restarted.snapshot().join();
+        assertThat(files.snapshots().onTrial(1)).isNotNull();
+        await(() -> cluster.counter(2).sum == 220);
+        long slot = Math.min(one.snapshot().join(), two.snapshot().join());
+        await(() -> cluster.disk(1).trimmedUpTo(1) >= slot && cluster.disk(2).trimmedUpTo(1) >= slot);
+        cluster.network.mendAll();
+        await(() -> !restarted.status().snapshot().transfers().isEmpty());
+
+        long answer = restarted.snapshot().join();
+
+        assertThat(answer).isBetween(behind, slot - 1);
+        assertThat(files.snapshots().onTrial(1)).isNotNull().returns(answer, SnapshotStore.Id::slot);
         unblockAndAwaitCatchUp(one);
     }
 
