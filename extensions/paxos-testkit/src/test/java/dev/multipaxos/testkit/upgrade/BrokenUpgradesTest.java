@@ -161,6 +161,24 @@ class BrokenUpgradesTest {
                 .matches("determinism: after slot \\d+ the next timer of .*");
     }
 
+    @Test
+    void a_first_callback_in_a_state_machine_whose_state_depends_on_the_session_fails_every_seed() {
+        class Attributing extends Meter {
+            @Override
+            public Long apply(Context at, Long reading) {
+                return super.apply(at, reading + Long.signum(at.session()));
+            }
+        }
+        class Watchful extends Attributing {
+            @Override
+            public void sessionEnded(Context at, long session) {}
+        }
+        Workload<?, ?> upgrade =
+                Workload.rollingUpgrade(new Release(Attributing::new, false), 1, new Release(Watchful::new, false), 2);
+
+        assertThat(failures(SEEDS, upgrade)).allSatisfy(what -> assertThat(what).startsWith("determinism: slot "));
+    }
+
     // ---- codecs
 
     @Test
