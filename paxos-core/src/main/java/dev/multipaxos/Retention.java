@@ -17,8 +17,9 @@ import java.util.List;
  * @param keepBytes the minimum amount of journal, in bytes, that is retained even if a snapshot covers it. Lagging
  *     members can use this part to catch up without a snapshot transfer. Default 64 MiB. A larger value uses more disk
  *     space
- * @param transferBytesPerSecond the rate at which a snapshot is sent to a member. At least 1 KiB/s, default 64 MiB/s. A
- *     higher rate lets the receiving member recover sooner, but leaves less network and disk bandwidth for other work
+ * @param transferBytesPerSecond the total rate at which snapshots are sent to members and backups. At least 1 KiB/s,
+ *     default 64 MiB/s. A higher rate lets the receiving member recover sooner, but leaves less network and disk
+ *     bandwidth for other work
  * @param unprovedBytes the additional amount of journal, in bytes, that is retained as a fallback while snapshots are
  *     unverified. A snapshot is verified when a restart of the node shows that {@link StateMachine#restore} can read
  *     the output of {@link Snapshot#writeTo}. Default 3 GiB. A larger value allows more time to detect unreadable

@@ -34,6 +34,9 @@ final class SnapshotExporter {
      */
     private static final int OPEN_MAX = 4;
 
+    /** Limits the chunk size, so that the pause after a chunk stays below the operator's timeout at any rate. */
+    private static final int PARTS_PER_SECOND_MIN = 2;
+
     /** A snapshot that is being copied. */
     private static final class Copy {
         private final SnapshotStore.Reader reader;
@@ -89,7 +92,7 @@ final class SnapshotExporter {
         this.group = group;
         this.store = store;
         this.throttle = throttle;
-        this.partBytesMax = partBytesMax;
+        this.partBytesMax = (int) Math.min(partBytesMax, throttle.bytesPerSecond() / PARTS_PER_SECOND_MIN);
     }
 
     /** {@return the response to an operator's request for the newest snapshot's id, or for a chunk of a snapshot} */
@@ -126,14 +129,14 @@ final class SnapshotExporter {
                 request.fields().getChecksum());
         Copy copy = copy(id, nowNanos); // This retains the snapshot even while the request is throttled.
         if (copy == null) {
-            return busy(request);
+            return busy(request, "other copies are in progress");
         }
         Hold hold = hold(request.lease(), id, nowNanos);
         copy.wasLeased |= hold != null;
         copy.isUnleased |= hold == null;
         copy.isActive = true;
         if (!throttle.isOpen(nowNanos)) {
-            return busy(request);
+            return busy(request, "its transfers already use the whole rate of Retention.transferBytesPerSecond");
         }
         Bytes part = copy.reader.read(
                 request.fields().getOffset(),
@@ -191,8 +194,8 @@ final class SnapshotExporter {
         return holds.values().stream().anyMatch(hold -> hold.isCopying && hold.snapshot.equals(id));
     }
 
-    private static AdminResponse busy(AdminRequest request) {
-        return new AdminResponse(request.id(), Status.OVERLOADED, "other copies are in progress");
+    private static AdminResponse busy(AdminRequest request, String why) {
+        return new AdminResponse(request.id(), Status.OVERLOADED, why);
     }
 
     private @Nullable Copy copy(SnapshotStore.Id id, long nowNanos) throws StorageException {

@@ -22,6 +22,10 @@ public final class Throttle {
         this.filledNanos = nowNanos;
     }
 
+    long bytesPerSecond() {
+        return (long) bytesPerSecond;
+    }
+
     private double burst() {
         return bytesPerSecond / BURSTS_PER_SECOND;
     }

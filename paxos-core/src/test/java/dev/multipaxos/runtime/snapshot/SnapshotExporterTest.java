@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Lease;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
@@ -52,6 +53,24 @@ class SnapshotExporterTest {
         copies.step(91 * SECOND);
         assertThat(store.openReaders).isZero();
         assertThat(copies.dueNanos()).isEqualTo(Long.MAX_VALUE);
+    }
+
+    /** A longer pause would look like a stalled copy to an operator with a short timeout. */
+    @Test
+    void a_copy_that_is_alone_waits_at_most_half_a_second_for_its_next_chunk() {
+        long offset = 0;
+        for (long now = 0; offset < id.bytes(); now += SECOND / 2) {
+            AdminResponse response = copies.handle(part(id, offset, 5_000), now);
+            assertThat(response.status()).isEqualTo(Status.OK);
+            offset += response.body().length();
+        }
+    }
+
+    @Test
+    void a_throttled_request_names_the_setting() {
+        throttle.take(1_000);
+
+        assertThat(copies.handle(part(100), 0).body().toUtf8()).contains("Retention.transferBytesPerSecond");
     }
 
     private void copy(Lease lease, long offset, int second) {
@@ -166,8 +185,8 @@ class SnapshotExporterTest {
 
     @Test
     void an_export_is_rate_limited() {
-        assertThat(copies.handle(part(1_000), 0).status()).isEqualTo(Status.OK);
-        assertThat(copies.handle(part(1_000), SECOND / 2).status()).isEqualTo(Status.OVERLOADED);
-        assertThat(copies.handle(part(1_000), SECOND).status()).isEqualTo(Status.OK);
+        assertThat(copies.handle(part(1_000), 0).body().length()).isEqualTo(500);
+        assertThat(copies.handle(part(1_000), SECOND / 4).status()).isEqualTo(Status.OVERLOADED);
+        assertThat(copies.handle(part(1_000), SECOND / 2).status()).isEqualTo(Status.OK);
     }
 }
