@@ -111,4 +111,14 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- Above the default build, the simulations run long enough for the optimizing compiler to pay. -->
+      <id>all</id>
+      <properties>
+        <test.jvm>${test.optimized}</test.jvm>
+      </properties>
+    </profile>
+  </profiles>
 </project>
