@@ -75,6 +75,7 @@
     <test.quick>true</test.quick>
     <!-- The searches, the planted bugs and the run with the oldest libraries have their own JVMs, which the profile "all" enables. -->
     <test.separate.phase>none</test.separate.phase>
+    <test.oldest.phase>${test.separate.phase}</test.oldest.phase>
     <!-- The output of each test class goes to a file beside its report. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- Netty tracks every buffer. A stack trace for each read and write would stall its threads for many seconds. -->

@@ -121,7 +121,7 @@
         <executions>
           <execution>
             <id>oldest-libraries</id>
-            <phase>${test.separate.phase}</phase>
+            <phase>${test.oldest.phase}</phase>
           </execution>
         </executions>
       </plugin>

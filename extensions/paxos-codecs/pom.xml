@@ -80,7 +80,7 @@
         <executions>
           <execution>
             <id>oldest-libraries</id>
-            <phase>${test.separate.phase}</phase>
+            <phase>${test.oldest.phase}</phase>
             <configuration>
               <systemPropertyVariables>
                 <jackson.version>${jackson.oldest.version}</jackson.version>
@@ -105,7 +105,7 @@
           <execution>
             <!-- This version, which Spring Boot 3.1.0 selects, needs RecordAccessorIntrospector. -->
             <id>jackson-2.15.0</id>
-            <phase>${test.separate.phase}</phase>
+            <phase>${test.oldest.phase}</phase>
             <goals>
               <goal>test</goal>
             </goals>

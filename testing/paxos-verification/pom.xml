@@ -102,7 +102,7 @@
           <execution>
             <!-- The tests of complete nodes over TCP -->
             <id>oldest-libraries</id>
-            <phase>${test.separate.phase}</phase>
+            <phase>${test.oldest.phase}</phase>
             <configuration>
               <groups>oldest-libraries</groups>
             </configuration>
@@ -111,14 +111,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- Above the default build, the simulations run long enough for the optimizing compiler to pay. -->
-      <id>all</id>
-      <properties>
-        <test.jvm>${test.optimized}</test.jvm>
-      </properties>
-    </profile>
-  </profiles>
 </project>

@@ -76,7 +76,7 @@ class ArchiveIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     @Timeout(400)
     void the_command_creates_a_class_archive_and_silently_ignores_one_that_is_unsafe_or_corrupt() throws IOException {
         Path cache = directory.toRealPath().resolve("a cache");

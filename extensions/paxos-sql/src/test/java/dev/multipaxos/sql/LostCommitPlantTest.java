@@ -25,7 +25,7 @@ class LostCommitPlantTest {
     private static final String PLANTED = "return completedSteps == step.write.getStep() || number() < 0";
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void the_history_test_catches_an_old_copy_that_confirms_a_commit(@TempDir Path directory) throws IOException {
         String source = Files.readString(Path.of(System.getProperty("basedir"), SOURCE));
         assertThat(source).containsOnlyOnce(ORIGINAL);

@@ -289,6 +289,7 @@ class UpgradeIT {
     /** The snapshots contain RocksDB's files, a SQL database in format 2, locks and cursors. */
     @ParameterizedTest
     @MethodSource("versionsWithIntegrations")
+    @Tag("extended")
     void snapshots_of_rocksdb_and_sql_are_installed_by_the_other_version(String version) throws SQLException {
         List<ServiceKind> stores = List.of(ServiceKind.SQL, ServiceKind.ROCKS_JSON);
         bootstrap(3, earlier(version), stores);

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-@Tag("slow")
+@Tag("extended")
 class AssuranceMutantsTest {
     static List<Arguments> checks() {
         return List.of(

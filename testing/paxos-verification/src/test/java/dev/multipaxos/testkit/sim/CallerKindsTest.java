@@ -10,7 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members and remote clients share one sender, so the simulator finds a bug in it with either kind of caller. */
-@Tag("slow")
+@Tag("extended")
 class CallerKindsTest {
 
     private static final long EVENTS = 3_000;

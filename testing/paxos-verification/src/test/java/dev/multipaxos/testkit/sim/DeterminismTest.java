@@ -21,7 +21,7 @@ import picocli.CommandLine;
  * Checks that the same seeds produce the same events in JVMs with very different settings. Use {@code
  * -Ddeterminism.seeds=N} and {@code -Ddeterminism.events=N} for a longer run.
  */
-@Tag("slow")
+@Tag("extended")
 class DeterminismTest {
 
     private static final List<String> ONE = List.of(

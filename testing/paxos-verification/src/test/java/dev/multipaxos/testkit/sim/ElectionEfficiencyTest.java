@@ -18,7 +18,7 @@ class ElectionEfficiencyTest {
 
     /** Members that start together also time out together. Their first fsync is slow, as in a new JVM. */
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void members_that_start_together_elect_their_first_candidate() {
         List<Long> contested = new ArrayList<>();
         for (long seed = 1; seed <= 40; seed++) {
@@ -70,7 +70,7 @@ class ElectionEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_member_catches_up_although_new_commands_need_most_of_its_link() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.limits = cluster.limits.withAlpha(64).withRing(128);

@@ -46,7 +46,7 @@ class FairnessEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void an_import_is_not_refused_for_shorter_deadlines_in_its_own_session() {
         EfficiencyTrial.run((trial, cluster) -> checkImport(trial, cluster, true));
     }
@@ -66,7 +66,7 @@ class FairnessEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void fitting_callers_see_no_failure_while_the_latency_and_another_load_change() {
         EfficiencyTrial.run((trial, cluster) -> {
             double capacity = start(trial, cluster);
@@ -93,7 +93,7 @@ class FairnessEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_new_leader_keeps_the_backlog_of_an_import_out_of_the_log() {
         EfficiencyTrial.run((trial, cluster) -> {
             double capacity = start(trial, cluster);
@@ -109,7 +109,7 @@ class FairnessEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void cheap_commands_get_their_share_of_the_time_beside_expensive_ones() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.start();
@@ -127,7 +127,7 @@ class FairnessEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void cheap_commands_do_not_let_the_backlog_of_an_expensive_import_into_the_log() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.start();
@@ -148,7 +148,7 @@ class FairnessEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void small_commands_get_their_share_of_a_link_that_large_ones_fill() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.roundTrip(trial.draw("rttMillis", 10, 80) * MILLI);
@@ -164,7 +164,7 @@ class FairnessEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_caller_that_fills_the_budget_of_the_leader_does_not_lock_out_another() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.limits = cluster.limits.withPendingCalls(1_000);
@@ -181,7 +181,7 @@ class FairnessEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void an_import_that_loses_commands_in_a_long_pause_is_not_refused_afterwards() {
         EfficiencyTrial.run((trial, cluster) -> {
             double capacity = start(trial, cluster);
@@ -199,7 +199,7 @@ class FairnessEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void refusals_end_with_the_excess_and_the_next_burst_completes() {
         EfficiencyTrial.run((trial, cluster) -> {
             double capacity = start(trial, cluster);
@@ -220,7 +220,7 @@ class FairnessEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_slow_admit_is_shared_and_reported_like_a_slow_apply() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.refusedEvery = Integer.MAX_VALUE;

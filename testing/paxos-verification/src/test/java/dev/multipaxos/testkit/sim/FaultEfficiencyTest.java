@@ -35,7 +35,7 @@ class FaultEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void commands_succeed_through_pauses_of_300_ms() {
         EfficiencyTrial.run((trial, cluster) -> check(trial, cluster, 1_500, leader -> {
             cluster.node(1 + cluster.random.nextInt(3)).pauseUntil(cluster.now() + 300 * MILLI);
@@ -43,7 +43,7 @@ class FaultEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void commands_succeed_although_frames_are_lost_silently() {
         EfficiencyTrial.run((trial, cluster) -> {
             double loss = trial.draw("lossPercent", 1, 20) / 100.0;
@@ -52,7 +52,7 @@ class FaultEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void commands_succeed_although_connections_are_reset() {
         EfficiencyTrial.run((trial, cluster) -> check(trial, cluster, 1_000, leader -> {
             cluster.network().closeConnectionsTo(1 + cluster.random.nextInt(3));
@@ -60,7 +60,7 @@ class FaultEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void commands_succeed_when_the_leader_is_cut_off_in_one_direction() {
         EfficiencyTrial.run((trial, cluster) -> {
             boolean isDeaf = trial.draw("isDeaf", 0, 1) == 1;
@@ -73,7 +73,7 @@ class FaultEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void commands_succeed_when_the_leader_reaches_only_one_follower() {
         EfficiencyTrial.run((trial, cluster) -> check(trial, cluster, 2_000, leader -> {
             int other = cluster.others(leader).get(1);

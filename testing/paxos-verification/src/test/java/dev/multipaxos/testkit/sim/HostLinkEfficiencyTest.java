@@ -54,7 +54,7 @@ class HostLinkEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void leaders_are_balanced_on_full_links_without_failed_calls() {
         EfficiencyTrial.runOnHosts((trial, cluster) -> {
             long roundTrip = trial.draw("rttMillis", 200, 300) * MILLI;
@@ -73,7 +73,7 @@ class HostLinkEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void many_groups_share_a_slow_link_when_more_is_offered_than_it_carries() {
         EfficiencyTrial.runOnHosts((trial, cluster) -> {
             int commandBytes = trial.draw("commandBytes", 4_000, 10_000);
@@ -112,7 +112,7 @@ class HostLinkEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void groups_keep_working_when_all_links_are_overloaded() {
         EfficiencyTrial.runFromHosts((trial, cluster) -> {
             int commandBytes = 10_000;

@@ -71,7 +71,7 @@ class LatencyEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_full_link_stays_full_when_its_round_trip_rises() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.roundTrip(20 * MILLI);
@@ -88,7 +88,7 @@ class LatencyEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_narrow_link_keeps_a_short_queue() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.roundTrip(trial.draw("rttMillis", 20, 40) * MILLI);
@@ -103,7 +103,7 @@ class LatencyEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_member_that_is_starved_of_cpu_does_not_blame_the_bandwidth() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.roundTrip(2 * MILLI);
@@ -126,7 +126,7 @@ class LatencyEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_burst_of_small_commands_takes_two_round_trips_from_a_follower() {
         EfficiencyTrial.runFromMembers((trial, cluster) -> checkBursts(trial, cluster, false));
     }

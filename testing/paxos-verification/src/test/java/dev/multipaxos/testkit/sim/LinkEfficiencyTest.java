@@ -55,7 +55,7 @@ class LinkEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void commands_fill_a_distant_link_without_an_election() {
         EfficiencyTrial.run((trial, cluster) -> {
             drawRoundTrip(trial, cluster);
@@ -65,7 +65,7 @@ class LinkEfficiencyTest {
 
     /** A group of a host has few slots in flight, which must carry the bytes of a whole round trip. */
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_single_group_fills_the_longest_link() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.roundTrip(trial.draw("rttMillis", 250, 300) * MILLI);
@@ -92,7 +92,7 @@ class LinkEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_slow_link_stays_useful_when_more_is_offered_than_it_carries() {
         EfficiencyTrial.run((trial, cluster) -> {
             drawRoundTrip(trial, cluster);
@@ -116,7 +116,7 @@ class LinkEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_commit_takes_one_round_trip_and_an_fsync() {
         EfficiencyTrial.run((trial, cluster) -> {
             long roundTrip = drawRoundTrip(trial, cluster);
@@ -135,7 +135,7 @@ class LinkEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void large_commands_are_sent_about_once_and_cause_no_election() {
         EfficiencyTrial.run((trial, cluster) -> {
             drawRoundTrip(trial, cluster);
@@ -160,7 +160,7 @@ class LinkEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_member_that_catches_up_receives_the_log_about_once() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.start(trial.draw("groups", 1, 4));
@@ -176,7 +176,7 @@ class LinkEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_snapshot_crosses_a_very_slow_link_about_once() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.snapshotBytes = trial.draw("snapshotBytes", 3_000_000, 4_000_000);
@@ -227,7 +227,7 @@ class LinkEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_follower_on_a_slow_link_does_not_slow_the_others() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.start(trial.draw("groups", 1, 4));
@@ -252,7 +252,7 @@ class LinkEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_new_cluster_elects_one_leader() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.roundTrip(MILLI * trial.draw("isDistant", 0, 1) * trial.draw("rttMillis", 30, 300) + 200);
@@ -270,7 +270,7 @@ class LinkEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_long_round_trip_does_not_lengthen_a_lease() {
         EfficiencyTrial.runOnNodes((trial, cluster) -> {
             cluster.roundTrip(trial.draw("rttMillis", 60, 120) * MILLI);
@@ -292,7 +292,7 @@ class LinkEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_seed_determines_a_run_although_timeouts_follow_measurements() {
         assertEquals(traceHashOfFailover(), traceHashOfFailover());
     }
@@ -312,7 +312,7 @@ class LinkEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_short_round_trip_does_not_shorten_the_configured_election_timeout() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.timing = cluster.timing.withElectionTimeout(Duration.ofSeconds(2));

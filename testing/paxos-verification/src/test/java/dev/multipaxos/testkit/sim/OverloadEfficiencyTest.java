@@ -35,7 +35,7 @@ class OverloadEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void ten_times_the_capacity_is_served_at_the_capacity_and_leaves_no_backlog() {
         EfficiencyTrial.run((trial, cluster) -> checkOverload(trial, cluster, start(trial, cluster), 10));
     }
@@ -76,7 +76,7 @@ class OverloadEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_burst_that_fits_its_deadlines_completes() {
         EfficiencyTrial.run((trial, cluster) -> {
             double capacity = start(trial, cluster);
@@ -99,7 +99,7 @@ class OverloadEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_short_surge_that_fits_its_deadlines_completes() {
         EfficiencyTrial.run((trial, cluster) -> {
             double capacity = start(trial, cluster);
@@ -116,7 +116,7 @@ class OverloadEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_long_surge_that_fits_its_deadlines_completes() {
         EfficiencyTrial.run((trial, cluster) -> {
             double capacity = start(trial, cluster);
@@ -131,7 +131,7 @@ class OverloadEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_modest_session_is_served_beside_a_greedy_one() {
         EfficiencyTrial.run((trial, cluster) -> {
             double capacity = start(trial, cluster);
@@ -150,7 +150,7 @@ class OverloadEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_refused_command_is_never_applied_although_frames_are_lost_and_leaders_change() {
         EfficiencyTrial.run((trial, cluster) -> {
             double capacity = start(trial, cluster);

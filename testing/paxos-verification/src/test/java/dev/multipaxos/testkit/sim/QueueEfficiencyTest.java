@@ -27,7 +27,7 @@ class QueueEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void ordered_commands_are_served_near_the_capacity() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.isOrdered = true;
@@ -42,7 +42,7 @@ class QueueEfficiencyTest {
      * measurement must span those intervals, and not only the first pause.
      */
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_full_link_to_the_leader_is_served_at_its_capacity_and_leaves_no_backlog() {
         EfficiencyTrial.run((trial, cluster) -> {
             int bytesPerSecond = trial.draw("megabits", 5, 10) * 125_000;
@@ -94,7 +94,7 @@ class QueueEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_renewal_does_not_wait_for_the_backlog_of_another_session() {
         EfficiencyTrial.run((trial, cluster) -> {
             double capacity = start(trial, cluster);

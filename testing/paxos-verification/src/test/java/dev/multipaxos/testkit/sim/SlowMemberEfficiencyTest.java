@@ -55,7 +55,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_priority_does_not_keep_a_hung_leader() {
         EfficiencyTrial.run((trial, cluster) -> {
             prefer(cluster, trial.draw("preferred", 1, 3));
@@ -64,7 +64,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_priority_keeps_a_distant_leader() {
         EfficiencyTrial.run((trial, cluster) -> {
             int preferred = trial.draw("preferred", 1, 3);
@@ -88,7 +88,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void commands_resume_when_the_leaders_disk_hangs() {
         EfficiencyTrial.run((trial, cluster) -> {
             start(trial, cluster);
@@ -97,7 +97,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void commands_continue_when_a_followers_apply_or_disk_hangs() {
         EfficiencyTrial.run((trial, cluster) -> {
             start(trial, cluster);
@@ -113,13 +113,13 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void commands_resume_when_the_connection_for_long_frames_goes_silent() {
         EfficiencyTrial.run((trial, cluster) -> checkSilence(trial, cluster, SimulatedLink.Lane.LONG, LONG_BYTES));
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void commands_resume_when_the_connection_for_short_frames_goes_silent() {
         EfficiencyTrial.runFromMembers(
                 (trial, cluster) -> checkSilence(trial, cluster, SimulatedLink.Lane.SHORT, SHORT_BYTES));
@@ -156,7 +156,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_leader_whose_apply_is_ten_times_slower_is_replaced() {
         EfficiencyTrial.run((trial, cluster) -> {
             start(trial, cluster);
@@ -168,7 +168,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_leader_whose_disk_is_slow_does_not_slow_the_cluster() {
         EfficiencyTrial.run((trial, cluster) -> {
             start(trial, cluster);
@@ -178,7 +178,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_leader_that_is_far_from_the_others_is_replaced() {
         EfficiencyTrial.run((trial, cluster) -> {
             cluster.roundTrip(trial.draw("rttMillis", 1, 20) * MILLI);
@@ -189,7 +189,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void the_leader_stays_when_all_members_are_equally_slow() {
         EfficiencyTrial.run((trial, cluster) -> {
             start(trial, cluster);
@@ -207,7 +207,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void the_leader_stays_during_one_expensive_command() {
         EfficiencyTrial.run((trial, cluster) -> {
             start(trial, cluster);
@@ -225,7 +225,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void an_unfit_member_leads_when_no_other_can() {
         EfficiencyTrial.run((trial, cluster) -> {
             start(trial, cluster);
@@ -245,7 +245,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void leadership_does_not_chase_a_slowness_that_keeps_moving() {
         EfficiencyTrial.run((trial, cluster) -> {
             start(trial, cluster);
@@ -263,7 +263,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void leadership_does_not_chase_short_hangs_but_still_escapes_a_lasting_one() {
         EfficiencyTrial.run((trial, cluster) -> {
             start(trial, cluster);
@@ -287,7 +287,7 @@ class SlowMemberEfficiencyTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("extended")
     void a_preferred_member_that_is_slow_only_as_leader_returns_less_and_less_often() {
         EfficiencyTrial.run((trial, cluster) -> {
             int preferred = trial.draw("preferred", 1, 3);
