@@ -48,7 +48,8 @@ final class CommandTimer implements Deadlines.Task {
         }
     }
 
-    private void setExpiry(long nowNanos) {
+    /** Asks only for the expiry of the commands. */
+    void setExpiry(long nowNanos) {
         if (!proposals.isIdle()) {
             // The lower bound may stem from commands that ended long ago.
             expiry.at(nowNanos + Math.max(0, Math.min(proposals.nanosToDeadline(nowNanos), WAIT_NANOS_MAX)));
@@ -60,6 +61,6 @@ final class CommandTimer implements Deadlines.Task {
         if (proposals.checkTimeouts(nowNanos)) {
             batcher.forgetEnded();
         }
-        setExpiry(nowNanos); // No turn follows while the loop is blocked on the disk.
+        setExpiry(nowNanos);
     }
 }

@@ -57,6 +57,8 @@ public final class EventLoop {
 
     private Participation participation = Participation.FULL;
     private @Nullable CallsAwaitingJoin awaitingJoin; // null once the member may serve calls
+    private List<LoopEvent<? super EventDispatcher>> arrived = List.of(); // the events that this turn is delivering
+    private int delivered; // how many of them it has begun to deliver
     private long reportedExecuted;
     private boolean hasInput;
     private long ticksSinceHeartbeat = Integer.MAX_VALUE;
@@ -147,7 +149,8 @@ public final class EventLoop {
         // sends the Installed event and then publishes the snapshot's slot. The protocol therefore always learns of the
         // snapshot before it learns that the snapshot's slots are executed.
         long executed = parts.apply().executedUpTo();
-        List<LoopEvent<? super EventDispatcher>> arrived = mailbox.drain();
+        arrived = mailbox.drain();
+        delivered = 0;
         if (hasLeases) {
             updateTime(); // the time must be read after all these events have arrived
         }
@@ -155,7 +158,8 @@ public final class EventLoop {
             awaitingJoin = null;
         }
         boolean hasOthers = false;
-        for (LoopEvent<? super EventDispatcher> loopEvent : arrived) {
+        while (delivered < arrived.size()) {
+            LoopEvent<? super EventDispatcher> loopEvent = arrived.get(delivered++);
             if (awaitingJoin == null || !awaitingJoin.hold(loopEvent)) {
                 loopEvent.deliverTo(eventDispatcher);
             }
@@ -163,6 +167,7 @@ public final class EventLoop {
             hasOthers |= !isFrame || frames.wasControlMessage();
             hasInput |= !isFrame || !frames.wasRoutine();
         }
+        arrived = List.of();
         driver.durable(parts.storage().writer().durable());
         if (executed != reportedExecuted) {
             reportedExecuted = executed;
@@ -313,16 +318,29 @@ public final class EventLoop {
      */
     void expireCalls() {
         long nowNanos = time.nanoTime();
+        commandTimer.setExpiry(nowNanos); // The blocked turn may have added commands, and has not set their deadline.
         deadlines.runExpiries(nowNanos);
-        for (LoopEvent<? super EventDispatcher> loopEvent : mailbox.waiting()) {
+        expireUndelivered(mailbox.waiting(), nowNanos);
+        mailbox.forget(EventLoop::isEndedCall); // their budget has been released
+        if (delivered < arrived.size()) {
+            List<LoopEvent<? super EventDispatcher>> rest = arrived.subList(delivered, arrived.size());
+            expireUndelivered(rest, nowNanos);
+            rest.removeIf(EventLoop::isEndedCall);
+        }
+    }
+
+    private static void expireUndelivered(List<LoopEvent<? super EventDispatcher>> events, long nowNanos) {
+        for (LoopEvent<? super EventDispatcher> loopEvent : events) {
             if (loopEvent instanceof Call<?> call
                     && !(call instanceof SnapshotCall) // a snapshot call has no deadline
                     && call.deadlineNanos() - nowNanos <= 0) {
                 call.expire();
             }
         }
-        mailbox.forget(
-                loopEvent -> loopEvent instanceof Call<?> call && call.isDone()); // their budget has been released
+    }
+
+    private static boolean isEndedCall(LoopEvent<?> loopEvent) {
+        return loopEvent instanceof Call<?> call && call.isDone();
     }
 
     // ---- shutdown

@@ -15,6 +15,7 @@ import dev.multipaxos.NodeHealth;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
+import dev.multipaxos.Timing;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.runtime.config.MemberOptions;
@@ -225,8 +226,89 @@ class HungDisksTest {
         }
     }
 
-    /** Starts the only member of a cluster, whose event loop performs every fsync. */
+    @Test
+    void the_command_whose_write_blocks_the_loop_expires_at_its_own_deadline() throws Exception {
+        AtomicLong skippedNanos = new AtomicLong();
+        Hanging disk = new Hanging(new MemoryStorage());
+        NodeRuntime<Long, Long> node = start(disk.storage(), () -> System.nanoTime() + skippedNanos.get());
+        try {
+            CompletableFuture<Long> last = node.group().propose(1L, Duration.ofHours(1));
+            last.join();
+            disk.isDue = true;
+            do {
+                CompletableFuture<Long> call = node.group().propose(1L, Duration.ofSeconds(10));
+                Cluster.await(() -> disk.hasHung || call.isDone());
+                last = call;
+            } while (!disk.hasHung);
+
+            skippedNanos.addAndGet(Duration.ofSeconds(11).toNanos());
+
+            Cluster.await(last::isDone);
+            assertThatThrownBy(last::join).hasCauseInstanceOf(PaxosException.class);
+        } finally {
+            disk.disk.release();
+            node.close();
+        }
+    }
+
+    /** The first turn takes the command from the mailbox, and writes the lease duration before it delivers it. */
+    @Test
+    void a_command_that_the_blocked_loop_has_not_delivered_expires_and_is_never_executed() throws Exception {
+        AtomicLong skippedNanos = new AtomicLong();
+        Hanging disk = new Hanging(new MemoryStorage());
+        LocalNetwork network = new LocalNetwork(1);
+        Timing timing = Timing.defaults().withLease(Duration.ofMillis(100));
+        Membership members = Membership.of(LONE_NODE + "=lone:1", "78=other:1");
+        MemberOptions options = options(disk.storage(), network, members);
+        options.timing = timing;
+        NodeRuntime<Long, Long> node = open(options, () -> System.nanoTime() + skippedNanos.get());
+        try {
+            CompletableFuture<Long> call = node.group().propose(1L, Duration.ofSeconds(10));
+            disk.isDue = true;
+            node.run();
+            Cluster.await(() -> disk.hasHung);
+
+            skippedNanos.addAndGet(Duration.ofSeconds(11).toNanos());
+
+            Cluster.await(call::isDone);
+            assertThatThrownBy(call::join).hasCauseInstanceOf(PaxosException.Unavailable.class);
+            disk.disk.release();
+            try (PaxosNode<Long, Long> other = PaxosNode.builder(new Counter(), Codec.int64(), Codec.int64())
+                    .member(78, members)
+                    .timing(timing)
+                    .storage(new MemoryStorage())
+                    .transport(network.transport(78))
+                    .start()) {
+                assertThat(node.group().propose(10L, Cluster.LONG).join()).isEqualTo(10);
+                assertThat(other.propose(10L, Cluster.LONG).join()).isEqualTo(20);
+            }
+        } finally {
+            disk.disk.release();
+            node.close();
+        }
+    }
+
+    /** Starts the only member of a cluster. */
     private static NodeRuntime<Long, Long> start(DurableStorage storage, LongSupplier nanoTime) throws Exception {
+        Membership members = Membership.of(List.of(new Member(LONE_NODE, "lone:1")));
+        NodeRuntime<Long, Long> node = open(options(storage, new LocalNetwork(1), members), nanoTime);
+        node.run();
+        return node;
+    }
+
+    /** {@return the options of a member whose event loop performs every fsync} */
+    private static MemberOptions options(DurableStorage storage, LocalNetwork network, Membership members) {
+        MemberOptions options = new MemberOptions();
+        options.id = LONE_NODE;
+        options.membership = members;
+        options.bind = "lone:1";
+        options.storage = storage;
+        options.transport = network.transport(LONE_NODE);
+        options.forceOnLoop = true;
+        return options;
+    }
+
+    private static NodeRuntime<Long, Long> open(MemberOptions options, LongSupplier nanoTime) throws Exception {
         TimeSource time = new TimeSource() {
             @Override
             public long nanoTime() {
@@ -238,13 +320,6 @@ class HungDisksTest {
                 return System.currentTimeMillis();
             }
         };
-        MemberOptions options = new MemberOptions();
-        options.id = LONE_NODE;
-        options.membership = Membership.of(List.of(new Member(LONE_NODE, "lone:1")));
-        options.bind = "lone:1";
-        options.storage = storage;
-        options.transport = new LocalNetwork(1).transport(LONE_NODE);
-        options.forceOnLoop = true;
         NodeRuntime<Long, Long> node = NodeRuntime.open(
                 new NodeSettings<>(options, new NodeListener() {}, new Counter(), Codec.int64(), Codec.int64()),
                 new Wiring() {
@@ -254,7 +329,6 @@ class HungDisksTest {
                     }
                 });
         node.listen();
-        node.run();
         return node;
     }
 
