@@ -586,21 +586,17 @@ public final class GroupRuntime<C, R> {
 
     /** Fails all pending calls, and rejects new calls. Event loop only; no turn may follow. */
     public void failCalls() {
-        assembly.loop().failAll(Objects.requireNonNull(ending.get(), "the loop ended without a stop reason"));
-        // Record in the journal up to which slot the log is chosen. The change feed reads commands from the votes in
-        // the journal, and only the votes up to that slot are known to hold chosen values. If the node restarted from a
-        // state that is newer than the recorded slot, the feed could not use the votes in between.
-        if (hasCursors()
-                && Objects.requireNonNull(ending.get()).cause() == null
-                && !replica().isRebuilding()) {
-            assembly.storage().markChosen(replica().chosenUpTo());
+        StopReason why = Objects.requireNonNull(ending.get(), "the loop ended without a stop reason");
+        assembly.loop().failAll(why);
+        // The journal's record of the chosen prefix lags. Bring it up to date, because only the votes that it covers
+        // are known to hold chosen values: the next start replays no others, and the change feed reads no others.
+        long chosenUpTo = replica().chosenUpTo();
+        if (why.cause() == null
+                && !replica().isRebuilding()
+                && chosenUpTo > assembly.storage().writer().durablyChosenUpTo()) {
+            assembly.storage().markChosen(chosenUpTo);
         }
         notifyIfStopped();
-    }
-
-    /** {@return whether the change feed has a cursor, which keeps the journal from being trimmed past its position} */
-    public boolean hasCursors() {
-        return assembly.execution().metadata().retainedFrom() != Long.MAX_VALUE;
     }
 
     /** Stops a member that does not own its threads, storage and transport. Event loop only; no turn may follow. */

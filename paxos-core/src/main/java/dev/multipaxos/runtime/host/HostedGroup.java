@@ -396,7 +396,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         storage = null;
         loop.tickScheduler().remove(place);
         if (run != null && member != null && part != null) {
-            if (cause == null && member.node().hasCursors()) {
+            if (cause == null) {
                 // Leave the fast path (SlotPath) before the member stops and records how far its log is chosen.
                 run.closePath();
             }
