@@ -53,7 +53,13 @@ final class DistanceTracker {
         return new Echo(nowNanos | 1, peerSentNanos, peerSentNanos == 0 ? 0 : nowNanos - receivedNanos);
     }
 
-    void onEcho(Echo echo, long nowNanos) {
+    /**
+     * Takes a sample. The time for which the peer held the report comes from the peer's clock, so a slow clock there
+     * would lengthen the distance. A probe is answered at once, and its round trip therefore limits the sample.
+     *
+     * @param probeNanos the round trip of the last probe; {@link #UNKNOWN} if there is none
+     */
+    void onEcho(Echo echo, long probeNanos, long nowNanos) {
         peerSentNanos = echo.sentNanos();
         receivedNanos = nowNanos;
         long sentNanos = echo.echoedNanos();
@@ -63,8 +69,9 @@ final class DistanceTracker {
         echoedNanos = sentNanos;
         silentPeriods = 0;
         long sample = Math.max(0, nowNanos - sentNanos - echo.heldNanos());
-        recent.add(sample);
-        usual.add(sample);
+        long distance = Math.min(sample, Math.max(0, probeNanos));
+        recent.add(distance);
+        usual.add(distance);
         if (sentNanos == drainedSentNanos) {
             drainedNanos = sample;
         }

@@ -193,7 +193,7 @@ public final class FitnessReports {
         if (isHosted()) {
             received.keySet().retainAll(network.connected());
         } else {
-            machine.onReport(from, report, nowNanos);
+            machine.onReport(from, report, network.links().lastRoundTripNanos(from), nowNanos);
         }
         if (report.purpose().wantsResponse()) {
             gauge.update(machine.applyShare(), nowNanos);

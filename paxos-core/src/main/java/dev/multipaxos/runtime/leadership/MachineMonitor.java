@@ -99,8 +99,8 @@ final class MachineMonitor {
         return Collections.unmodifiableMap(links);
     }
 
-    void onReport(int peer, Fitness report, long nowNanos) {
-        link(peer, nowNanos).onEcho(report.echo(), nowNanos);
+    void onReport(int peer, Fitness report, long probeNanos, long nowNanos) {
+        link(peer, nowNanos).onEcho(report.echo(), probeNanos, nowNanos);
         peers.put(peer, report.machine());
         drain.onReport(peer, report.purpose(), nowNanos);
     }

@@ -69,6 +69,7 @@ final class LinkState {
     private long interruptedNanos;
     private long longPauseNanos; // The interval between long probes. It doubles while they find no loss.
     private long peerWriteNanos; // A decaying maximum of the durations of the peer's journal writes.
+    private long lastRoundTripNanos = Long.MAX_VALUE;
 
     LinkState(long heartbeatNanos, long electionNanos, long nowNanos) {
         this.heartbeatNanos = heartbeatNanos;
@@ -82,6 +83,11 @@ final class LinkState {
 
     RoundTripEstimate roundTrip() {
         return roundTrip;
+    }
+
+    /** Implements {@link PeerLinks#lastRoundTripNanos}. */
+    long lastRoundTripNanos() {
+        return lastRoundTripNanos;
     }
 
     SendWindow window() {
@@ -133,6 +139,7 @@ final class LinkState {
         votes = Probe.Votes.ALL;
         isConnected = true;
         respondsToProbes = understandsProbes;
+        lastRoundTripNanos = Long.MAX_VALUE; // The peer may have moved.
         shortFrames.probedNanos = nowNanos - electionNanos;
         onInterrupted(nowNanos);
     }
@@ -239,7 +246,8 @@ final class LinkState {
         long limitNanos = ELECTIONS_MAX * electionNanos;
         peerWriteNanos = Math.max(Math.min(response.writeNanos(), limitNanos), peerWriteNanos - peerWriteNanos / 4);
         if (!response.isLong()) {
-            roundTrip.add(Math.min(nowNanos - sentNanos, limitNanos));
+            lastRoundTripNanos = nowNanos - sentNanos;
+            roundTrip.add(Math.min(lastRoundTripNanos, limitNanos));
             window.onResponse(sentNanos, nowNanos);
             while (window.sendNext()) {
                 afterWindowed(nowNanos);

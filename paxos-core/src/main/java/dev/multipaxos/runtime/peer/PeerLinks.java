@@ -53,6 +53,12 @@ public final class PeerLinks {
         return link == null || !link.isConnected() ? 0 : link.roundTrip().smoothedNanos();
     }
 
+    /** {@return the last round trip of a short probe on the connection to a member, or {@link Long#MAX_VALUE}} */
+    public long lastRoundTripNanos(int member) {
+        LinkState link = links.get(processOf.applyAsInt(member));
+        return link == null ? Long.MAX_VALUE : link.lastRoundTripNanos();
+    }
+
     /** {@return the time within which a member nearly always responds; 0 if unknown} Any thread may call this. */
     public long timeoutNanos(int member) {
         LinkState link = links.get(processOf.applyAsInt(member));

@@ -142,17 +142,25 @@ class FitnessMeasurementTest {
     @Test
     void a_distance_excludes_the_time_that_the_peer_held_the_report_and_ignores_a_pause() {
         DistanceTracker link = new DistanceTracker(0);
-        link.onEcho(new Echo(7, link.echo(1).sentNanos(), 200 * MILLI), 1 + 280 * MILLI);
-        link.onEcho(new Echo(9, link.echo(300 * MILLI).sentNanos(), 0), 2_000 * MILLI);
+        link.onEcho(new Echo(7, link.echo(1).sentNanos(), 200 * MILLI), DistanceTracker.UNKNOWN, 1 + 280 * MILLI);
+        link.onEcho(new Echo(9, link.echo(300 * MILLI).sentNanos(), 0), DistanceTracker.UNKNOWN, 2_000 * MILLI);
 
         assertThat(link.recentNanos()).isEqualTo(80 * MILLI);
     }
 
     @Test
+    void a_distance_is_no_longer_than_the_round_trip_of_the_last_probe() {
+        DistanceTracker link = new DistanceTracker(0);
+        link.onEcho(new Echo(7, link.echo(1).sentNanos(), 200 * MILLI), 3 * MILLI, 1 + 280 * MILLI);
+
+        assertThat(link.recentNanos()).isEqualTo(3 * MILLI);
+    }
+
+    @Test
     void an_echo_from_an_earlier_run_is_ignored() {
         DistanceTracker link = new DistanceTracker(1_000 * MILLI);
-        link.onEcho(new Echo(7, 999 * MILLI, 0), 1_001 * MILLI);
-        link.onEcho(new Echo(9, 5_000 * MILLI, 0), 1_002 * MILLI);
+        link.onEcho(new Echo(7, 999 * MILLI, 0), DistanceTracker.UNKNOWN, 1_001 * MILLI);
+        link.onEcho(new Echo(9, 5_000 * MILLI, 0), DistanceTracker.UNKNOWN, 1_002 * MILLI);
 
         assertThat(link.recentNanos()).isEqualTo(DistanceTracker.UNKNOWN);
     }

@@ -5,6 +5,7 @@ import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.NodeHealth.Reason;
+import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -164,6 +165,21 @@ class FitnessTest {
                                     .anyMatch(each -> !each.health().problems().isEmpty())))
                     .isFalse();
             assertThat(cluster.elections()).isEqualTo(elections);
+        });
+    }
+
+    @Test
+    void a_leader_with_a_fast_clock_does_not_look_distant() {
+        EfficiencyTrial.runFromMembers((trial, cluster) -> {
+            cluster.timing = cluster.timing.withElectionTimeout(Duration.ofSeconds(1));
+            cluster.node(1).drift(1.3);
+            cluster.others(1).forEach(id -> cluster.node(id).drift(0.7));
+            cluster.start();
+            cluster.await("the member with the fast clock leads", () -> cluster.leader() == 1);
+
+            assertThat(cluster.passUntil(
+                            30 * SECOND, () -> cluster.node(1).health().has(Reason.LINKS_SLOW)))
+                    .isFalse();
         });
     }
 

@@ -46,7 +46,7 @@ abstract class ResourceProcess extends SimulatedProcess {
     final ResourceCluster cluster;
 
     private final int id;
-    private final SimulatedClock clock;
+    private SimulatedClock clock;
     private final List<Worker> workers = new ArrayList<>();
     private final List<SuspendableThread> threads = new ArrayList<>();
     private MemoryStorage storage = new MemoryStorage();
@@ -321,6 +321,11 @@ abstract class ResourceProcess extends SimulatedProcess {
     @Override
     final void pauseUntil(long time) {
         pausedUntil = time;
+    }
+
+    /** Makes the clocks run faster or slower than the simulation's time. Call this before the start. */
+    final void drift(double rate) {
+        clock = new SimulatedClock(cluster, id(), rate);
     }
 
     @Override
