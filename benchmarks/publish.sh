@@ -6,7 +6,8 @@ set -eu
 cd "$(dirname "$0")"
 parts='remote embedded start minute failures groups sql ranges links fleet idle'
 earlier=testing/compatibility/src/test/earlier
-previous=../../$earlier/$(tail -n 1 ../$earlier/releases.txt)
+release=$(tail -n 1 ../$earlier/releases.txt)
+previous=../../$earlier/$release
 
 refuse() {
     echo "publish.sh: $*" >&2
@@ -32,6 +33,7 @@ if [ $# -gt 0 ]; then
         refuse "the library has changed since $commit, so all parts must be measured again"
 fi
 
+../bin/earlier-version "$release"
 (cd .. && mvn -q -B -ntp -Pcomparisons -Dmaven.test.skip -Dmaven.javadoc.skip -am package \
     -pl "$(printf ':peerbench-%s,' paxos ideal aeron etcd jgroups jraft microraft ratis zookeeper groups sql ranges)benchmarks")
 

@@ -14,6 +14,12 @@ jobs:
     timeout-minutes: 180
     steps:
       - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0 # bin/earlier-version builds the older previews from the history.
+      - uses: actions/cache@v5
+        with:
+          path: testing/compatibility/src/test/earlier/*/*.jar
+          key: earlier-${{ hashFiles('testing/compatibility/src/test/earlier/releases.txt', 'bin/earlier-version') }}
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
@@ -39,13 +45,21 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0 # bin/earlier-version builds the older previews from the history.
+      - uses: actions/cache@v5
+        with:
+          path: testing/compatibility/src/test/earlier/*/*.jar
+          key: earlier-${{ hashFiles('testing/compatibility/src/test/earlier/releases.txt', 'bin/earlier-version') }}
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
-          java-version: 25
+          java-version: |
+            17
+            25
           cache: maven
       - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends strace prometheus
-      - run: bash .ci/run jdk-25
+      - run: JAVA_HOME_17="$JAVA_HOME_17_X64" bash .ci/run jdk-25
       - if: failure()
         uses: actions/upload-artifact@v7
         with:

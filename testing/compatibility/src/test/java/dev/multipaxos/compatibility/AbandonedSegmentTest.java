@@ -11,6 +11,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,9 +35,22 @@ class AbandonedSegmentTest {
         }
     }
 
+    @Test
+    void the_previous_release_refuses_the_moved_files(@TempDir Path root) throws Exception {
+        assertRefused(Version.previous(), root);
+    }
+
     @ParameterizedTest
-    @MethodSource("dev.multipaxos.compatibility.Version#earlier()")
-    void an_earlier_version_refuses_the_moved_files(String version, @TempDir Path root) throws Exception {
+    @Tag("extended")
+    @MethodSource("dev.multipaxos.compatibility.Version#older()")
+    void an_older_version_refuses_the_moved_files(String version, @TempDir Path root) throws Exception {
+        assertRefused(version, root);
+    }
+
+    private static void assertRefused(String version, Path root) throws Exception {
+        String[] reason = Version.knowsAbandonedSegments(version)
+                ? new String[] {"it was moved, or its volume was unmounted, while the member was running"}
+                : new String[] {"UNKNOWN_VERSION", "format 3"};
         Path data = root.resolve("data");
         Path moved = root.resolve("moved");
         try (FileStorage storage = Start.from(data)) {
@@ -53,7 +68,7 @@ class AbandonedSegmentTest {
             Class<?> start = earlier.loadClass(Start.class.getName());
             assertThatThrownBy(() -> start.getMethod("from", Path.class).invoke(null, moved))
                     .cause()
-                    .hasMessageContainingAll("UNKNOWN_VERSION", "format 3");
+                    .hasMessageContainingAll(reason);
         }
     }
 }

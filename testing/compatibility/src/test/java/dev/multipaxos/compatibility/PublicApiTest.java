@@ -57,25 +57,28 @@ class PublicApiTest {
     /** The published modules that were added after the latest release, and so have no earlier API. */
     private static final Set<String> NOT_YET_RELEASED = Set.of();
 
-    static List<Path> versions() throws IOException {
-        return Version.earlier().stream().map(Version.EARLIER::resolve).toList();
+    private static Path previous() throws IOException {
+        return Version.directory(Version.previous());
     }
 
     static List<Path> olderVersions() throws IOException {
-        return Version.older().stream().map(Version.EARLIER::resolve).toList();
+        return Version.older().stream().map(Version::directory).toList();
     }
 
-    static List<Path> versionsWithShadedJar() throws IOException {
-        return Version.earlier().stream()
+    static List<Path> olderVersionsWithShadedJar() throws IOException {
+        return Version.older().stream()
                 .filter(Version::hasIntegrations)
-                .map(Version.EARLIER::resolve)
+                .map(Version::directory)
                 .toList();
     }
 
     @Test
     void every_directory_of_an_earlier_version_is_listed_as_a_release() throws IOException {
         try (Stream<Path> places = Files.list(Version.EARLIER)) {
-            assertThat(places.filter(Files::isDirectory)).containsExactlyInAnyOrderElementsOf(versions());
+            assertThat(places.filter(Files::isDirectory)
+                            .map(place -> place.getFileName().toString()))
+                    .contains(Version.previous())
+                    .isSubsetOf(Version.earlier());
         }
     }
 
@@ -83,24 +86,20 @@ class PublicApiTest {
     void every_module_in_the_bom_is_compared() throws IOException {
         Set<String> uncompared = new HashSet<>(findInBom("<dependency>.*?<artifactId>(.*?)</artifactId>"));
         assertThat(uncompared).containsAll(BUNDLED_IN_SHADED);
-        for (Path version : versions()) {
-            jars(version).forEach(jar -> uncompared.remove(module(jar)));
-        }
-        if (!versionsWithShadedJar().isEmpty()) {
-            uncompared.remove(SHADED);
-        }
+        jars(previous()).forEach(jar -> uncompared.remove(module(jar)));
+        uncompared.remove(SHADED);
         assertThat(uncompared)
-                .as("the modules without an earlier jar: run bin/earlier-version, or update NOT_YET_RELEASED")
+                .as("the modules without an earlier jar: list them in the POM, or update NOT_YET_RELEASED")
                 .isEqualTo(NOT_YET_RELEASED);
     }
 
     @Test
     void the_public_api_of_the_previous_release_is_still_available() throws IOException {
-        assertAvailable(Version.EARLIER.resolve(Version.previous()));
+        assertAvailable(previous());
     }
 
     @ParameterizedTest
-    @Tag("slow")
+    @Tag("extended")
     @MethodSource("olderVersions")
     void the_public_api_of_an_older_version_is_still_available(Path version) throws IOException {
         assertAvailable(version);
@@ -114,11 +113,21 @@ class PublicApiTest {
         assertCompatible(version, jars(version), now);
     }
 
-    /** The relocated libraries are not API, so the API of an earlier shaded jar is that of the jars that it bundled. */
-    @ParameterizedTest
+    @Test
     @Tag("slow")
-    @MethodSource("versionsWithShadedJar")
-    void the_shaded_jar_still_has_the_public_api_of_an_earlier_version(Path version) throws IOException {
+    void the_shaded_jar_still_has_the_public_api_of_the_previous_release() throws IOException {
+        assertAvailableInShadedJar(previous());
+    }
+
+    @ParameterizedTest
+    @Tag("extended")
+    @MethodSource("olderVersionsWithShadedJar")
+    void the_shaded_jar_still_has_the_public_api_of_an_older_version(Path version) throws IOException {
+        assertAvailableInShadedJar(version);
+    }
+
+    /** The relocated libraries are not API, so the API of an earlier shaded jar is that of the jars that it bundled. */
+    private static void assertAvailableInShadedJar(Path version) throws IOException {
         assumeTrue(Files.isRegularFile(Version.location(PaxosNode.class)), "mvn test builds no jars: run mvn verify");
         List<Path> bundled = jars(version).stream()
                 .filter(jar -> BUNDLED_IN_SHADED.contains(module(jar)))
@@ -158,9 +167,19 @@ class PublicApiTest {
                 .isEmpty();
     }
 
+    @Test
+    void the_packages_that_the_previous_release_exported_are_still_exported() throws IOException {
+        assertExported(previous());
+    }
+
     @ParameterizedTest
-    @MethodSource("versions")
-    void the_packages_that_an_earlier_version_exported_are_still_exported(Path version) throws IOException {
+    @Tag("extended")
+    @MethodSource("olderVersions")
+    void the_packages_that_an_older_version_exported_are_still_exported(Path version) throws IOException {
+        assertExported(version);
+    }
+
+    private static void assertExported(Path version) throws IOException {
         for (Path jar : jars(version)) {
             String now = Files.readString(directory(module(jar)).resolve("src/main/java/module-info.java"));
             assertThat(now).contains("module " + descriptor(jar).name() + " {");

@@ -50,7 +50,7 @@ record Version(String name, List<Path> classPath) {
             "LockChecker",
             "CursorChecker");
 
-    /** {@return the names of all earlier versions whose jars are kept, oldest first} */
+    /** {@return the names of all earlier versions, oldest first} */
     static List<String> earlier() throws IOException {
         return Files.readAllLines(EARLIER.resolve("releases.txt"));
     }
@@ -96,8 +96,22 @@ record Version(String name, List<Path> classPath) {
         return earlier().indexOf(name) >= earlier().indexOf("21ce35a57");
     }
 
+    /** {@return whether an earlier version understands the mark of a segment that was moved while it was written} */
+    static boolean knowsAbandonedSegments(String name) throws IOException {
+        return earlier().indexOf(name) >= earlier().indexOf("805ee1679");
+    }
+
+    /** {@return the directory with the jars of an earlier version} Fails the test if the jars are missing. */
+    static Path directory(String name) {
+        Path directory = EARLIER.resolve(name);
+        assertThat(directory.resolve("paxos-core.jar"))
+                .withFailMessage("the jars of %s are missing: run bin/earlier-version", name)
+                .isRegularFile();
+        return directory;
+    }
+
     static Path jar(String name, String module) {
-        return EARLIER.resolve(name).resolve("paxos-" + module + ".jar");
+        return directory(name).resolve("paxos-" + module + ".jar");
     }
 
     /** {@return the version that this build has compiled} */

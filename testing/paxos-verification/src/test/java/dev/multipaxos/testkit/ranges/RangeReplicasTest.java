@@ -88,8 +88,12 @@ class RangeReplicasTest {
 
     /** Format 1 is the older command format, which a range uses to stay compatible with the earlier library version. */
     @Test
+    @Tag("extended")
     @SuppressWarnings("unchecked") // The earlier version has its own message classes.
     void a_replica_of_format_1_equals_a_replica_of_the_earlier_version() throws Exception {
+        assertThat(EARLIER)
+                .withFailMessage("%s is missing: run bin/earlier-version", EARLIER)
+                .isRegularFile();
         try (URLClassLoader loader =
                 new URLClassLoader(new URL[] {EARLIER.toUri().toURL()}, new WithoutRanges())) {
             Class<?> messages = loader.loadClass(Messages.class.getName());
