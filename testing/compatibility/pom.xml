@@ -93,6 +93,12 @@
       <classifier>linux-aarch_64</classifier>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-aop</artifactId>
+      <version>6.2.19</version>
+      <scope>test</scope>
+    </dependency>
     <!-- UpgradeIT starts about a hundred JVMs, and this logger starts faster than Logback. -->
     <dependency>
       <groupId>org.slf4j</groupId>

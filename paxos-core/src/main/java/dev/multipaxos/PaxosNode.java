@@ -3,6 +3,7 @@ package dev.multipaxos;
 import dev.multipaxos.runtime.calls.ChangeCall;
 import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.config.NodeSettings;
+import dev.multipaxos.runtime.execution.MachineLayers;
 import dev.multipaxos.runtime.execution.WitnessStateMachine;
 import dev.multipaxos.runtime.group.LeaderWork;
 import dev.multipaxos.runtime.monitoring.ListenerGroup;
@@ -691,8 +692,12 @@ public final class PaxosNode<C, R extends @Nullable Object> implements LocalGrou
             if (stateMachine instanceof WitnessStateMachine) {
                 completed.version = Integer.MAX_VALUE; // A witness supports every application version.
             }
-            return new PaxosNode<>(
-                    new NodeSettings<>(completed, ListenerGroup.ofNode(listeners), stateMachine, commands, results));
+            return new PaxosNode<>(new NodeSettings<>(
+                    completed,
+                    ListenerGroup.ofNode(listeners),
+                    MachineLayers.callable(stateMachine),
+                    commands,
+                    results));
         }
 
         private List<String> problems(MemberOptions options) {

@@ -41,13 +41,23 @@ public interface StateMachine<C, R extends @Nullable Object> {
         }
 
         /**
-         * {@return the session of the client or member that sent the command, or 0 for queries and timers} If the state
-         * machine uses timers or {@link StateMachine#sessionEnded}, this method also returns 0 until those features are
-         * enabled (see {@link StateMachine#onTimer}). The state machine thus never sees a session that could end
-         * without a call to {@code sessionEnded}. A state machine whose state depends on this value must therefore
-         * implement {@code sessionEnded} from its first release on. Otherwise the release that adds a callback sees 0
-         * when it replays the earlier commands, and diverges.
+         * {@return the session of the client or member that sent the command, or 0 outside {@link StateMachine#apply}}
+         * The value comes from the log, so it is the same on every member, in every replay, and in every release of
+         * the application.
          */
+        default long sessionId() {
+            return session();
+        }
+
+        /**
+         * {@return {@link #sessionId}, or 0 if the state machine has callbacks that the log has not enabled yet} The
+         * callbacks are timers and {@link StateMachine#sessionEnded}.
+         *
+         * @deprecated A release that adds the first callback sees 0 when it replays earlier commands, and may compute
+         *     another state. Call {@link #sessionId} instead. If an earlier release added its callbacks to a running
+         *     cluster, switch with a new {@link #version}, as {@code docs/guide/timers.md} describes.
+         */
+        @Deprecated(since = "0.1")
         default long session() {
             return 0;
         }
@@ -122,7 +132,8 @@ public interface StateMachine<C, R extends @Nullable Object> {
      * every member runs the same application version as the leader.
      *
      * <p>A new cluster accepts no command until then. A running cluster to which a release adds timers keeps serving
-     * without them. The exception is an {@link OrderedStateMachine}, whose timers are already enabled.
+     * without them, unless its log has enabled them before, for example for an {@link OrderedStateMachine}. A callback
+     * that a release adds must therefore not change the state until {@link Context#version} has reached that release.
      *
      * @param at the position in the log
      */
@@ -132,10 +143,10 @@ public interface StateMachine<C, R extends @Nullable Object> {
      * Called when a client session has ended. A session ends when it is closed by its client, times out, or is evicted.
      * No command of the session will be applied afterwards. This method is called at the same log position on every
      * member. Like {@link #apply}, it must not throw. Calls to this method are enabled at the same time as timers; see
-     * {@link #onTimer}.
+     * {@link #onTimer}. A session that has ended before then is never reported.
      *
      * @param at the position in the log
-     * @param session the session, as returned by {@link Context#session}; it is possible that the state machine has
+     * @param session the session, as returned by {@link Context#sessionId}; it is possible that the state machine has
      *     seen no command from this session
      */
     default void sessionEnded(Context at, long session) {}

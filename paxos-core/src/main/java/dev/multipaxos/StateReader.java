@@ -200,6 +200,6 @@ public final class StateReader<S> {
     }
 
     private static @Nullable StateMachine<?, ?> unwrap(StateMachine<?, ?> machine) {
-        return machine instanceof StateMachineWrapper wrapper ? wrapper.wrapped() : null;
+        return SpringProxies.target(machine) instanceof StateMachineWrapper wrapper ? wrapper.wrapped() : null;
     }
 }

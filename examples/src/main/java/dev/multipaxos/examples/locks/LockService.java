@@ -58,6 +58,7 @@ public final class LockService implements StateMachine<Request, Reply> {
 
     @Override
     public Reply apply(Context at, Request request) {
+        // Stored logs may hold commands that were answered with NOT_YET, which sessionId() would replay differently.
         long session = at.session();
         return switch (request.kind()) {
             case ENTER -> session == NO_SESSION ? Reply.NOT_YET : add(request, new Entry(null, session));

@@ -32,6 +32,8 @@ final class ProxiedStateMachine {
     /**
      * {@return the state machine to give to the node} A class proxy cannot override a final method, which would
      * therefore run on the proxy's unset fields. If the node may call such a method, it gets the target instead.
+     * Unlike the builder, the starter does so even if the proxy could forward a bridge method, and applications may
+     * rely on their aspects staying off.
      */
     @SuppressWarnings("unchecked") // A proxy has the type arguments of its target.
     static <C, R> StateMachine<C, R> callable(StateMachine<C, R> bean) {

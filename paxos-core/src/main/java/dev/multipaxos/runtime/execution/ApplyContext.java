@@ -19,6 +19,9 @@ final class ApplyContext implements StateMachine.Context, SpanContext {
     @Nullable
     ClusterFeatureLevels levels; // null unless a slot is being executed
 
+    @Nullable
+    LogEvents events; // null unless a slot is being executed
+
     long session; // the session of the command being executed; 0 if there is none
 
     ApplyContext(long slot, Instant logTime, int version) {
@@ -43,8 +46,14 @@ final class ApplyContext implements StateMachine.Context, SpanContext {
     }
 
     @Override
-    public long session() {
+    public long sessionId() {
         return session;
+    }
+
+    @Override
+    @Deprecated(since = "0.1")
+    public long session() {
+        return events == null ? session : events.visibleSession(session);
     }
 
     @Override

@@ -7,7 +7,6 @@ import dev.multipaxos.ManagedStateMachine;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
-import dev.multipaxos.StateMachineWrapper;
 import dev.multipaxos.ViewStateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Configuration;
@@ -190,14 +189,7 @@ public final class Execution<C, R> implements SlotExecution {
 
     /** {@return whether the state machine, or any state machine that it wraps, has the given type} */
     public boolean hasMachineOf(Class<?> type) {
-        StateMachine<?, ?> layer = stateMachine;
-        boolean wasInterrupted = InterruptFlag.clear();
-        while (!type.isInstance(layer) && layer instanceof StateMachineWrapper wrapper) {
-            layer = wrapper.wrapped();
-            InterruptFlag.clear();
-        }
-        InterruptFlag.restore(wasInterrupted);
-        return type.isInstance(layer);
+        return MachineLayers.has(stateMachine, type);
     }
 
     /** {@return whether this node is a witness} */
@@ -271,13 +263,14 @@ public final class Execution<C, R> implements SlotExecution {
         sessions.expire();
         ApplyContext at = at(slot);
         at.levels = levels;
+        at.events = events;
         events.ended(at, sessions.takeEnded());
         events.fire(at);
         command.rewind();
         metadata.logged(slot, chosen.commands().length());
         for (int index = 0; command.next(); index++) {
             wasApplied = false;
-            at.session = events.visibleSession(command.session());
+            at.session = command.session();
             execute(at, command, resultSink);
             if (!wasApplied && command.kind() == Command.Kind.APPLY) {
                 notApplied(slot, index, command);

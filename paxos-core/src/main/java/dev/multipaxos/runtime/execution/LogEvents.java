@@ -2,11 +2,13 @@ package dev.multipaxos.runtime.execution;
 
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.StateMachineWrapper;
-import dev.multipaxos.runtime.loop.InterruptFlag;
+import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.wire.FeatureLevels;
+import java.lang.reflect.Proxy;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Notifies the state machine of log events that are not commands: a timer is due, or a session has ended. Members that
@@ -20,6 +22,8 @@ public final class LogEvents {
     /** The timer value of a state machine that has no timer. */
     public static final long NEVER = Long.MAX_VALUE;
 
+    private static final Logger LOG = NodeLog.of(LogEvents.class);
+
     private static final Instant LAST = Instant.ofEpochMilli(NEVER);
 
     private final StateMachine<?, ?> machine;
@@ -28,20 +32,31 @@ public final class LogEvents {
     private final boolean used;
     private final boolean sessionEndsUsed;
 
+    /**
+     * Whether events are delivered once the log has enabled them. A proxy gets them even if its target has no
+     * callbacks, because an aspect or a wrapper may have acted on them in a stored log.
+     */
+    private final boolean listens;
+
+    private boolean warnsOfProxy;
+
     LogEvents(StateMachine<?, ?> machine, ClusterFeatureLevels levels, Watches watches) {
         this.machine = machine;
         this.levels = levels;
         this.watches = watches;
         this.used = uses(machine);
         this.sessionEndsUsed = handlesSessionEnd(machine);
+        this.listens = MachineLayers.of(machine).stream()
+                .anyMatch(layer -> !(layer instanceof StateMachineWrapper) && hasCallbacks(layer));
+        this.warnsOfProxy = Proxy.isProxyClass(MachineLayers.innermost(machine).getClass());
     }
 
     /**
-     * Returns whether a state machine, or the state machine that it wraps, implements an event method. A cluster that
+     * Returns whether the state machine inside all wrappers and proxies implements an event method. A cluster that
      * uses no events does not enable them in its log.
      */
     public static boolean uses(StateMachine<?, ?> machine) {
-        return implement(innermost(machine), "nextTimer") || handlesSessionEnd(machine);
+        return hasCallbacks(MachineLayers.innermost(machine));
     }
 
     /**
@@ -49,18 +64,15 @@ public final class LogEvents {
      * to a session.
      */
     public static boolean handlesSessionEnd(StateMachine<?, ?> machine) {
-        return implement(innermost(machine), "sessionEnded", StateMachine.Context.class, long.class);
+        return hasSessionEnded(MachineLayers.innermost(machine));
     }
 
-    private static StateMachine<?, ?> innermost(StateMachine<?, ?> machine) {
-        StateMachine<?, ?> innermost = machine;
-        boolean interrupted = InterruptFlag.clear();
-        while (innermost instanceof StateMachineWrapper wrapper) {
-            innermost = wrapper.wrapped();
-            InterruptFlag.clear();
-        }
-        InterruptFlag.restore(interrupted);
-        return innermost;
+    private static boolean hasCallbacks(StateMachine<?, ?> layer) {
+        return implement(layer, "nextTimer") || hasSessionEnded(layer);
+    }
+
+    private static boolean hasSessionEnded(StateMachine<?, ?> layer) {
+        return implement(layer, "sessionEnded", StateMachine.Context.class, long.class);
     }
 
     private static boolean implement(StateMachine<?, ?> machine, String method, Class<?>... parameters) {
@@ -80,16 +92,24 @@ public final class LogEvents {
     }
 
     private boolean haveStarted() {
-        return used && levels.now().covers(FeatureLevels.EVENTS);
+        return listens && levels.now().covers(FeatureLevels.EVENTS);
     }
 
     /**
-     * {@return the session id that the state machine sees for a command} The id is 0 if the state machine uses events
-     * but the log has not enabled them yet. In that case, the state machine would not be notified when the session
-     * ends.
+     * {@return the result of the deprecated {@code Context.session}} It is 0 if the state machine uses events but the
+     * log has not enabled them yet. Stored logs rely on that.
      */
     long visibleSession(long session) {
-        return !used || haveStarted() ? session : 0;
+        if (!used || haveStarted()) {
+            return session;
+        } else if (warnsOfProxy) {
+            warnsOfProxy = false;
+            LOG.warn("Context.session() returns 0 for earlier commands, because the state machine is a proxy that hides"
+                    + " whether its target has callbacks. If this release has added the proxy, the state may now be"
+                    + " wrong: let the proxy implement StateMachineWrapper, or call sessionId(). See"
+                    + " docs/guide/timers.md");
+        }
+        return 0;
     }
 
     /** Notifies the state machine of sessions that have ended. */

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.execution;
 
+import dev.multipaxos.StateMachine;
 import java.lang.reflect.Method;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -31,7 +32,7 @@ public final class SpringProxies {
         try {
             Method source = advised.getMethod("getTargetSource");
             Object target = source.getReturnType().getMethod("getTarget").invoke(source.invoke(machine));
-            return target == null ? machine : (S) target(target);
+            return target instanceof StateMachine ? (S) target(target) : machine;
         } catch (ReflectiveOperationException e) {
             throw new IllegalArgumentException(
                     "the state machine is a proxy, " + machine.getClass().getName()

@@ -15,6 +15,7 @@ import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.ChosenMembers;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.execution.Execution;
+import dev.multipaxos.runtime.execution.MachineLayers;
 import dev.multipaxos.runtime.execution.SnapshotInput;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.group.GroupStart;
@@ -108,7 +109,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
         }
         S machine = makeOne(name, number);
         makesNewOnes = true;
-        return machine;
+        return MachineLayers.callable(machine);
     }
 
     private S makeOne(String name, int number) {
@@ -119,7 +120,7 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
         } finally {
             InterruptFlag.clear();
         }
-        if (!made.isNew(machine)) {
+        if (!made.isNew(MachineLayers.withoutProxy(machine))) {
             throw new IllegalStateException("the factory of " + type
                     + " returned the same state machine twice, and that instance still holds its earlier"
                     + " state: the factory must create a new one each time. Use read(…) to inspect the state");
@@ -187,7 +188,8 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
 
     synchronized BuildFingerprint program(StateMachine<?, ?> machine) {
         if (program == null) {
-            program = BuildFingerprint.of(machine.getClass(), host.settings().options().version);
+            program = BuildFingerprint.of(
+                    MachineLayers.applicationClass(machine), host.settings().options().version);
         }
         return program;
     }

@@ -5,6 +5,7 @@ import dev.multipaxos.runtime.clock.LogClock;
 import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.divergence.BuildFingerprint;
 import dev.multipaxos.runtime.environment.Environment;
+import dev.multipaxos.runtime.execution.MachineLayers;
 import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.journal.JournalJob;
 import dev.multipaxos.runtime.journal.JournalQueue;
@@ -128,7 +129,7 @@ final class NodeEnvironment implements Environment {
 
     @Override
     public BuildFingerprint program() {
-        return BuildFingerprint.of(settings.stateMachine().getClass(), settings.version());
+        return BuildFingerprint.of(MachineLayers.applicationClass(settings.stateMachine()), settings.version());
     }
 
     @Override

@@ -8,6 +8,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.runtime.config.NodeSettings;
+import dev.multipaxos.runtime.execution.MachineLayers;
 import dev.multipaxos.runtime.execution.Stateless;
 import dev.multipaxos.runtime.group.GroupStart;
 import dev.multipaxos.runtime.group.Wiring;
@@ -68,7 +69,8 @@ public final class NodeStart {
      */
     public static <C, R> NodeRuntime<C, R> start(NodeSettings<C, R> configured) {
         NodeSettings<C, R> settings = configured;
-        StateMachineReuseCheck.Use machine = StateMachineReuseCheck.use(settings.stateMachine(), settings.node());
+        StateMachineReuseCheck.Use machine =
+                StateMachineReuseCheck.use(MachineLayers.withoutProxy(settings.stateMachine()), settings.node());
         AtomicBoolean executed = new AtomicBoolean();
         Thread caller = Thread.currentThread();
         ClassLoader loader = caller.getContextClassLoader();

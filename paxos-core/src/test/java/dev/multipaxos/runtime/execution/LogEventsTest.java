@@ -27,13 +27,16 @@ class LogEventsTest {
     private static final SessionRules RULES = new SessionRules(1_000, 16, 2, 4_000);
 
     /** Records its callbacks. The state machine has one timer, and each command sets that timer's deadline. */
+    @SuppressWarnings("deprecation") // Tests the 0 of session().
     private static final class Notes implements StateMachine<Long, Bytes> {
         private final List<String> seen = new ArrayList<>();
+        private final List<Long> sessionIds = new ArrayList<>();
         private @Nullable Instant next;
         private boolean keepsTimer; // If true, onTimer leaves the timer set.
 
         @Override
         public Bytes apply(Context at, Long deadline) {
+            sessionIds.add(at.sessionId());
             seen.add("command of " + (at.session() >> 20));
             next = deadline == Long.MAX_VALUE ? Instant.MAX : Instant.ofEpochMilli(deadline);
             return Bytes.wrap(new byte[1_000]);
@@ -46,6 +49,7 @@ class LogEventsTest {
 
         @Override
         public void onTimer(Context at) {
+            sessionIds.add(at.sessionId());
             seen.add("timer at " + at.logTime().toEpochMilli() + " of " + at.session());
             next = keepsTimer ? next : null;
         }
@@ -55,6 +59,7 @@ class LogEventsTest {
             if (session == 0) {
                 throw new IllegalArgumentException("which session?");
             }
+            sessionIds.add(at.sessionId());
             seen.add((session >> 20) + " ended at " + at.logTime().toEpochMilli());
         }
 
@@ -171,6 +176,19 @@ class LogEventsTest {
         assertThat(execution.timerMillis()).as("the timer is due").isEqualTo(30);
         execute(2_000);
         assertThat(notes.seen).containsExactly("command of 0", "timer at 2000 of 0");
+    }
+
+    @Test
+    void a_session_that_ends_before_the_callbacks_begin_is_visible_but_its_end_is_never_reported() {
+        execute(10, command(Kind.OPEN, 0));
+        execute(20, timer(1, 1, 50));
+        execute(30, command(Kind.CLOSE, 1));
+        execute(40, command(Kind.OPEN, 0));
+        begin();
+        execute(50, command(Kind.CLOSE, 4));
+
+        assertThat(notes.sessionIds).as("in apply, onTimer and sessionEnded").containsExactly(1L << 20, 0L, 0L);
+        assertThat(notes.seen).containsExactly("command of 0", "timer at 50 of 0", "4 ended at 50");
     }
 
     @Test

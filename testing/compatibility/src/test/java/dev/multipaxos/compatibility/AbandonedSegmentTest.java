@@ -5,12 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.FileStorage;
-import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -58,13 +55,8 @@ class AbandonedSegmentTest {
             Files.createDirectory(data);
             storage.checkFiles();
         }
-        List<URL> urls = new ArrayList<>();
-        for (Path part : Version.earlier(version, Version.location(Start.class)).classPath()) {
-            urls.add(part.toUri().toURL());
-        }
-
         try (URLClassLoader earlier =
-                new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+                Version.earlier(version, Version.location(Start.class)).newLoader()) {
             Class<?> start = earlier.loadClass(Start.class.getName());
             assertThatThrownBy(() -> start.getMethod("from", Path.class).invoke(null, moved))
                     .cause()

@@ -13,6 +13,8 @@ import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.File;
 import java.io.IOException;
 import java.net.URISyntaxException;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -172,6 +174,15 @@ record Version(String name, List<Path> classPath) {
         assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)))
                 .as("exit code of the compiler for %s", name)
                 .isZero();
+    }
+
+    /** {@return a class loader that runs this version in the test's own process} */
+    URLClassLoader newLoader() throws IOException {
+        List<URL> urls = new ArrayList<>();
+        for (Path part : classPath) {
+            urls.add(part.toUri().toURL());
+        }
+        return new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
     }
 
     String classPathText() {

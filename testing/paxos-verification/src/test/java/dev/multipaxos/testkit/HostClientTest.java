@@ -225,7 +225,7 @@ class HostClientTest {
     static class Sessions extends Counter {
         @Override
         public Long apply(Context at, Long ignored) {
-            return at.session();
+            return at.sessionId();
         }
     }
 

@@ -49,7 +49,7 @@ class IdleTimersTest {
         @Override
         public Long apply(Context at, Long aheadMillis) {
             deadline = at.logTime().toEpochMilli() + aheadMillis;
-            return at.session();
+            return at.sessionId();
         }
 
         @Override

@@ -2,12 +2,14 @@ package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.AdmittingStateMachine;
 import dev.multipaxos.DurableStateMachine;
+import dev.multipaxos.OrderedStateMachine;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.StateMachineWrapper;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.LogEvents;
+import dev.multipaxos.runtime.execution.MachineLayers;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
@@ -57,7 +59,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
     private long slot;
     private boolean changed; // whether the current slot changed the state
     private int index; // the index of the next command in the slot
-    private Context last = new SnapshotCheck.Place(0, Instant.EPOCH, 0, 0, false); // that of the last change
+    private Context last = new SnapshotCheck.Place(0, Instant.EPOCH, 0, 0, 0, false); // that of the last change
 
     private long comparedAt; // the slot after which the state was last compared
     private int stateBytes; // the size of the state at that comparison
@@ -169,6 +171,11 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
     /** {@return whether the workload's state machine implements timers or {@code sessionEnded}} */
     boolean usesEvents() {
         return usesEvents;
+    }
+
+    /** {@return whether a group with this state machine enables events, which ordering does too} */
+    boolean enablesEvents() {
+        return usesEvents || MachineLayers.has(inner, OrderedStateMachine.class);
     }
 
     @Override

@@ -4,6 +4,7 @@ import dev.multipaxos.StateMachine.Context;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.LongPredicate;
 
 /**
  * Records the log position at which each call was executed and each session ended. Some specifications need these
@@ -14,7 +15,18 @@ final class ExecutionTimes {
     private static final int INDEX_BITS = 20;
     private static final int AFTER_ALL = (1 << INDEX_BITS) - 1;
 
-    private record Moment(long place, long slot, Instant logTime, long session) {}
+    private record Moment(long place, long slot, Instant logTime, long sessionId, long session) {}
+
+    /**
+     * The predicate of a {@link Timed}. It also carries the logged session, because a further component of that public
+     * record would break record patterns.
+     */
+    record Sessions(long sessionId, LongPredicate ended) implements LongPredicate {
+        @Override
+        public boolean test(long session) {
+            return ended.test(session);
+        }
+    }
 
     private final Map<Long, Moment> calls = new HashMap<>(); // by id
     private final Map<Long, Long> ends = new HashMap<>(); // log positions, by session
@@ -23,8 +35,9 @@ final class ExecutionTimes {
      * Records the execution of a command. Other checks ensure that every node executes the command at the same
      * position.
      */
+    @SuppressWarnings("deprecation") // The specification may model session().
     void executed(long id, Context at, int index) {
-        calls.put(id, new Moment(place(at, index), at.slot(), at.logTime(), at.session()));
+        calls.put(id, new Moment(place(at, index), at.slot(), at.logTime(), at.sessionId(), at.session()));
     }
 
     /** Records a query that ran after a slot. If the query is retried, the position of the last attempt is used. */
@@ -51,12 +64,12 @@ final class ExecutionTimes {
      * log}
      */
     <C> Timed<C> timed(long id, C command) {
-        Moment moment = calls.getOrDefault(id, new Moment(0, 0, Instant.EPOCH, 0));
+        Moment moment = calls.getOrDefault(id, new Moment(0, 0, Instant.EPOCH, 0, 0));
         return new Timed<>(
                 command,
                 moment.slot,
                 moment.logTime,
                 moment.session,
-                session -> ends.getOrDefault(session, Long.MAX_VALUE) <= moment.place);
+                new Sessions(moment.sessionId, session -> ends.getOrDefault(session, Long.MAX_VALUE) <= moment.place));
     }
 }

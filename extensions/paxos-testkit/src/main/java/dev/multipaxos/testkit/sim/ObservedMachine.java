@@ -112,10 +112,10 @@ final class ObservedMachine implements SimulatedStore.Owner {
         machine.onTimer(at);
     }
 
+    /** The hash omits this call, because an earlier release without callbacks does not get it. */
     @Override
     public void sessionEnded(Context at, long session) {
-        invariantChecker.sessions().checkSessionEnd(node, slot, sessionsEnded++, session);
-        hash = SimulatedCluster.mix(hash, session, at.slot());
+        invariantChecker.sessions().checkSessionEnd(node, at.slot(), sessionsEnded++, session, ended + (fired ? 1 : 0));
         machine.sessionEnded(at, session);
     }
 

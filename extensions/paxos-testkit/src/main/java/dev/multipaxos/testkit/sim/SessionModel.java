@@ -18,6 +18,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -130,6 +131,7 @@ final class SessionModel {
 
         long nextId;
         final List<Long> ended = new ArrayList<>(); // the sessions that ended in this slot, in order
+        final Map<Long, Integer> stepsBeforeEnd = new HashMap<>(); // the number of timers and commands, by session
 
         Page(long logTimeMillis, List<Command> commands, long firstId) {
             this.logTimeMillis = logTimeMillis;
@@ -420,12 +422,17 @@ final class SessionModel {
      * Checks a node's notification to its state machine that a session has ended. {@code index} is the position of that
      * session among the sessions that ended in the slot.
      */
-    void checkSessionEnd(int node, long slot, int index, long session) {
+    void checkSessionEnd(int node, long slot, int index, long session, int steps) {
         List<Long> due = page(slot).ended;
         check(
                 index < due.size() && due.get(index) == session,
                 () -> "sessions: node " + node + " notifies its state machine in slot " + slot + " that session "
                         + session + " has ended, at index " + index + "; expected " + due);
+        int elsewhere = page(slot).stepsBeforeEnd.computeIfAbsent(session, first -> steps);
+        check(
+                steps == elsewhere,
+                () -> "sessions: node " + node + " reports the end of session " + session + " after " + steps
+                        + " timers and commands of slot " + slot + ", and another node after " + elsewhere);
     }
 
     /**

@@ -28,19 +28,21 @@ final class SnapshotCheck<C, R extends @Nullable Object> {
     private static final int COPIES = 5;
 
     /** An immutable copy of a {@code Context}. A copy is needed because the original object is reused. */
-    record Place(long slot, Instant logTime, int version, long session, boolean permitsSpans)
+    @SuppressWarnings("deprecation") // The workload may call session().
+    record Place(long slot, Instant logTime, int version, long sessionId, long session, boolean permitsSpans)
             implements Context, SpanContext {
         Place(Context at) {
             this(
                     at.slot(),
                     at.logTime(),
                     at.version(),
+                    at.sessionId(),
                     at.session(),
                     at instanceof SpanContext known && known.permitsSpans());
         }
 
         Place withoutSession() {
-            return new Place(slot, logTime, version, 0, permitsSpans);
+            return new Place(slot, logTime, version, sessionId, 0, permitsSpans);
         }
     }
 

@@ -10,12 +10,20 @@ import java.util.function.LongPredicate;
  * @param command the command or query
  * @param slot the value of {@code StateMachine.Context.slot}
  * @param logTime the value of {@code StateMachine.Context.logTime}
- * @param session the value of {@code StateMachine.Context.session}
+ * @param session the value of the deprecated {@code StateMachine.Context.session}; see {@link #sessionId}
  * @param ended a predicate on session ids. It is true for the sessions whose end had been reported to the state
  *     machines before this command was executed.
  * @param <C> the command type
  */
 public record Timed<C>(C command, long slot, Instant logTime, long session, LongPredicate ended) {
+
+    /**
+     * {@return the value of {@code StateMachine.Context.sessionId}} In an instance that a test has created with its own
+     * predicate, this is {@link #session}.
+     */
+    public long sessionId() {
+        return ended instanceof ExecutionTimes.Sessions logged ? logged.sessionId() : session;
+    }
 
     /**
      * Checks whether a session had ended when this command was executed.
@@ -30,6 +38,6 @@ public record Timed<C>(C command, long slot, Instant logTime, long session, Long
     /** {@return the command with its log time and session} */
     @Override
     public String toString() {
-        return command + " at " + logTime + (session == 0 ? "" : " in session " + session);
+        return command + " at " + logTime + (sessionId() == 0 ? "" : " in session " + sessionId());
     }
 }

@@ -40,10 +40,11 @@ final class UpgradeCheck {
 
     /**
      * {@return the context that the later release gets where a node of the earlier release gets {@code at}} A release
-     * that is the first to use timers or {@code sessionEnded} sees no session until every member runs it.
+     * that is the first to enable timers or {@code sessionEnded} gets 0 from {@code session()} until every member runs
+     * it.
      */
     Context inLaterRelease(CheckedMachine<?, ?> node, Context at) {
-        return later.usesEvents() && !node.usesEvents() ? new SnapshotCheck.Place(at).withoutSession() : at;
+        return later.usesEvents() && !node.enablesEvents() ? new SnapshotCheck.Place(at).withoutSession() : at;
     }
 
     /** Called after a node of the earlier release has executed a slot with the given inputs. */

@@ -162,6 +162,7 @@ class BrokenUpgradesTest {
     }
 
     @Test
+    @SuppressWarnings("deprecation") // Tests the 0 of session().
     void a_first_callback_in_a_state_machine_whose_state_depends_on_the_session_fails_every_seed() {
         class Attributing extends Meter {
             @Override

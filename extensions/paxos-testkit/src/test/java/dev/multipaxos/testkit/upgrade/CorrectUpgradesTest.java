@@ -1,18 +1,25 @@
 package dev.multipaxos.testkit.upgrade;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.multipaxos.AdmittingStateMachine;
+import dev.multipaxos.OrderedStateMachine;
 import dev.multipaxos.testkit.history.Specification;
 import dev.multipaxos.testkit.history.Specification.Step;
 import dev.multipaxos.testkit.junit.ClusterSimulation;
 import dev.multipaxos.testkit.junit.ClusterTest;
 import dev.multipaxos.testkit.sim.Fault;
+import dev.multipaxos.testkit.sim.Simulation;
+import dev.multipaxos.testkit.sim.SimulationConfig;
 import dev.multipaxos.testkit.sim.Timed;
 import dev.multipaxos.testkit.sim.Workload;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 /** Simulates upgrades that follow {@code docs/guide/upgrading.md}, which no seed may fail. */
 @Tag("slow")
@@ -63,6 +70,7 @@ class CorrectUpgradesTest {
     }
 
     @ClusterTest(first = 10, seeds = 2)
+    @SuppressWarnings("deprecation") // Tests the 0 of session().
     void a_release_may_add_events_and_use_the_session_once_it_sees_one(ClusterSimulation cluster) {
         class WithSessions extends Meter {
             @Override
@@ -84,6 +92,59 @@ class CorrectUpgradesTest {
             }
         };
         cluster.run(later.afterFirst());
+    }
+
+    @ClusterTest(seeds = 2)
+    void a_release_may_add_a_callback_although_its_state_depends_on_the_session_id(ClusterSimulation cluster) {
+        class Attributing extends Meter {
+            @Override
+            public Long apply(Context at, Long reading) {
+                return super.apply(at, reading + at.sessionId());
+            }
+        }
+        class Watchful extends Attributing {
+            @Override
+            public void sessionEnded(Context at, long session) {}
+        }
+        Release later = new Release(Watchful::new, true) {
+            @Override
+            public Specification<Long, Timed<Long>, Long> timedSpecification() {
+                return Specification.of(0L, (before, call) -> {
+                    long after = call.command() == 0 ? before : before + 1_000_000 + call.command() + call.sessionId();
+                    return new Step<>(after, after);
+                });
+            }
+        };
+        cluster.run(Workload.rollingUpgrade(new Release(Attributing::new, true), 1, later, 2));
+    }
+
+    @Test
+    @SuppressWarnings("deprecation") // Ordering has enabled the callbacks, so session() does not become 0.
+    void an_ordered_release_may_add_a_callback_that_waits_for_its_version() {
+        AtomicBoolean wasCalledEarly = new AtomicBoolean();
+        class Ordered extends Meter implements OrderedStateMachine<Long, Long> {
+            @Override
+            public Long apply(Context at, Long reading) {
+                return super.apply(at, reading + Long.signum(at.session()));
+            }
+        }
+        class Watchful extends Ordered {
+            @Override
+            public void sessionEnded(Context at, long session) {
+                if (at.version() >= 2) {
+                    readings++;
+                } else {
+                    wasCalledEarly.set(true);
+                }
+            }
+        }
+        var upgrade = Workload.rollingUpgrade(new Release(Ordered::new, true), 1, new Release(Watchful::new, true), 2);
+
+        for (long seed = 1; seed <= 50 && !wasCalledEarly.get(); seed++) {
+            new Simulation(seed, SimulationConfig.DEFAULT, upgrade).run(5_000);
+        }
+
+        assertThat(wasCalledEarly).as("a session has ended during the rollout").isTrue();
     }
 
     /** In this seed, nodes restart with {@link Fault#UPGRADES} before the cluster has opened its first session. */

@@ -32,9 +32,9 @@ final class Rooms implements StateMachine<Rooms.Book, Rooms.Answer> {
     /** Returns the caller's session and the session that now holds the room. */
     @Override
     public Answer apply(Context at, Book book) {
-        Booked mine = new Booked(at.session(), at.logTime().plusSeconds(book.seconds()));
+        Booked mine = new Booked(at.sessionId(), at.logTime().plusSeconds(book.seconds()));
         Booked other = booked.putIfAbsent(book.room(), mine);
-        return new Answer(at.session(), other == null ? at.session() : other.session());
+        return new Answer(at.sessionId(), other == null ? at.sessionId() : other.session());
     }
 
     @Override

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class RoomsTest {
 
-    private record At(long slot, Instant logTime, long session) implements StateMachine.Context {}
+    private record At(long slot, Instant logTime, long sessionId) implements StateMachine.Context {}
 
     private static At at(long seconds, long session) {
         return new At(seconds, Instant.ofEpochSecond(seconds), session);
@@ -75,16 +75,16 @@ class RoomsTest {
         }
 
         static Step<Booked, Answer> step(Booked now, Timed<Book> book) {
-            assertThat(book.session())
+            assertThat(book.sessionId())
                     .as("the session of a command in a cluster that has had timers from its start")
                     .isNotZero();
             boolean free = !now.until().isAfter(book.logTime()) || book.hasEnded(now.session());
             Booked next = free
                     ? new Booked(
-                            book.session(),
+                            book.sessionId(),
                             book.logTime().plusSeconds(book.command().seconds()))
                     : now;
-            return new Step<>(next, new Answer(book.session(), next.session()));
+            return new Step<>(next, new Answer(book.sessionId(), next.session()));
         }
 
         @Override
@@ -125,9 +125,9 @@ class RoomsTest {
     @Tag("extended")
     void a_specification_that_ignores_log_time_or_ended_sessions_fails_the_check() {
         Forgetful timeless = new Forgetful(
-                book -> new Timed<>(book.command(), book.slot(), Instant.EPOCH, book.session(), book.ended()));
+                book -> new Timed<>(book.command(), book.slot(), Instant.EPOCH, book.sessionId(), book.ended()));
         Forgetful trusting = new Forgetful(
-                book -> new Timed<>(book.command(), book.slot(), book.logTime(), book.session(), gone -> false));
+                book -> new Timed<>(book.command(), book.slot(), book.logTime(), book.sessionId(), gone -> false));
         for (Office forgetful : List.of(timeless, trusting)) {
             assertThatThrownBy(() -> {
                         for (long seed = 1; seed <= 100; seed++) {

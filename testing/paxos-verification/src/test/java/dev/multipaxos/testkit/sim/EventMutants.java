@@ -56,8 +56,8 @@ final class EventMutants {
                                 "EVENTS_BEFORE_ALL_KNOW_THEM",
                                 "a member delivers timer and session events to its state machine before all members"
                                         + " support such events",
-                                "used && levels.now().covers(FeatureLevels.EVENTS)",
-                                "used")
+                                "listens && levels.now().covers(FeatureLevels.EVENTS)",
+                                "listens")
                         .foundBy(
                                 "runtime.execution.LogEventsTest.timers_and_session_events_are_disabled_until_the_feature_level_is_raised"),
                 runtime(

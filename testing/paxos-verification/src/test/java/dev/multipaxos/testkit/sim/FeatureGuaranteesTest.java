@@ -60,6 +60,7 @@ class FeatureGuaranteesTest {
     private static final class OrderedDigits extends Digits implements OrderedStateMachine<Long, Long> {}
 
     /** Sets a timer with each command, and returns how many timers have fired, or -1 if the caller has no session. */
+    @SuppressWarnings("deprecation") // session() is 0 until the callbacks are enabled.
     private static final class Alarm extends Sum {
         private @Nullable Instant due;
 

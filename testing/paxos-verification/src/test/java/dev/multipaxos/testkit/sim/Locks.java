@@ -41,6 +41,7 @@ final class Locks implements Workload<Long, Long> {
 
         /** Returns the number of locks granted so far, or a negative number if the requested lock is already held. */
         @Override
+        @SuppressWarnings("deprecation") // session() is 0 until the callbacks are enabled.
         public Long apply(Context at, Long command) {
             int lock = (int) (command % LOCKS);
             if (held.containsKey(lock)) {

@@ -28,7 +28,7 @@ class SessionOutageTest {
 
         @Override
         public Long apply(Context at, Long delta) {
-            lastSession = at.session();
+            lastSession = at.sessionId();
             return super.apply(at, delta);
         }
 

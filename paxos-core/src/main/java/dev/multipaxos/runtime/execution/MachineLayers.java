@@ -1,0 +1,106 @@
+package dev.multipaxos.runtime.execution;
+
+import dev.multipaxos.AdmittingStateMachine;
+import dev.multipaxos.CheckpointStateMachine;
+import dev.multipaxos.DurableStateMachine;
+import dev.multipaxos.ManagedStateMachine;
+import dev.multipaxos.StateMachine;
+import dev.multipaxos.StateMachineWrapper;
+import dev.multipaxos.ViewStateMachine;
+import dev.multipaxos.runtime.loop.InterruptFlag;
+import dev.multipaxos.service.RequestService;
+import dev.multipaxos.util.OneLineLog;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Looks through the wrappers and proxies around an application's state machine, so that adding one does not change
+ * what the library concludes from the state machine's class (decision 115). Thread-safe.
+ */
+public final class MachineLayers {
+
+    /** The interfaces through which a member calls a state machine. */
+    private static final List<Class<?>> CALLED = List.of(
+            StateMachine.class,
+            AdmittingStateMachine.class,
+            DurableStateMachine.class,
+            ManagedStateMachine.class,
+            CheckpointStateMachine.class,
+            ViewStateMachine.class,
+            RequestService.class);
+
+    private MachineLayers() {}
+
+    /** {@return the state machine and all that it delegates to, outermost first} */
+    @SuppressWarnings("ReferenceEquality") // A proxy may equal its target.
+    static List<StateMachine<?, ?>> of(StateMachine<?, ?> outermost) {
+        List<StateMachine<?, ?>> layers = new ArrayList<>();
+        boolean wasInterrupted = InterruptFlag.clear();
+        for (StateMachine<?, ?> layer = outermost; layer != null; InterruptFlag.clear()) {
+            layers.add(layer);
+            StateMachine<?, ?> target = withoutProxy(layer);
+            if (target != layer) {
+                layer = target;
+            } else {
+                layer = layer instanceof StateMachineWrapper wrapper ? wrapper.wrapped() : null;
+            }
+        }
+        InterruptFlag.restore(wasInterrupted);
+        return layers;
+    }
+
+    static StateMachine<?, ?> innermost(StateMachine<?, ?> machine) {
+        List<StateMachine<?, ?>> layers = of(machine);
+        return layers.get(layers.size() - 1);
+    }
+
+    /** {@return whether any layer has the given type} */
+    public static boolean has(StateMachine<?, ?> machine, Class<?> type) {
+        return of(machine).stream().anyMatch(type::isInstance);
+    }
+
+    /** {@return a class that locates the application's code} A JDK proxy has no location. */
+    public static Class<?> applicationClass(StateMachine<?, ?> machine) {
+        return (Proxy.isProxyClass(machine.getClass()) ? innermost(machine) : machine).getClass();
+    }
+
+    /** {@return the target of a proxy; the argument itself if it is no proxy, or if its target is not available} */
+    public static <S extends StateMachine<?, ?>> S withoutProxy(S machine) {
+        try {
+            return SpringProxies.target(machine);
+        } catch (IllegalArgumentException e) {
+            // If the target is still missing when the member calls the proxy, that call reports it.
+            OneLineLog.of(MachineLayers.class).debug("cannot inspect the state machine", e);
+            return machine;
+        }
+    }
+
+    /**
+     * {@return the object that a member calls} That is the proxy, so that its aspects apply, unless it is a subclass
+     * and a called method is final. That method would run on the proxy's unset fields, so the member gets the target.
+     */
+    @SuppressWarnings("ReferenceEquality")
+    public static <S extends StateMachine<?, ?>> S callable(S machine) {
+        S target = withoutProxy(machine);
+        boolean skipsProxy = target != machine
+                && !Proxy.isProxyClass(machine.getClass())
+                && Stream.of(target.getClass().getMethods())
+                        .anyMatch(method -> Modifier.isFinal(method.getModifiers()) && isCalled(method, target));
+        return skipsProxy ? target : machine;
+    }
+
+    /** A final {@code apply} with concrete types does not match, because the proxy forwards its bridge method. */
+    private static boolean isCalled(Method method, StateMachine<?, ?> machine) {
+        return CALLED.stream()
+                .filter(type -> type.isInstance(machine))
+                .flatMap(type -> Stream.of(type.getMethods()))
+                .anyMatch(called -> called.getName().equals(method.getName())
+                        && called.getReturnType().equals(method.getReturnType())
+                        && Arrays.equals(called.getParameterTypes(), method.getParameterTypes()));
+    }
+}
