@@ -91,7 +91,8 @@ public interface DurableStorage extends AutoCloseable {
 
     /**
      * Allows the storage to delete a group's obsolete records. A record that touches slots is obsolete if its {@code
-     * slotTo} is at most {@code upTo}. Any other record is obsolete if it lies before {@code restatedFrom}.
+     * slotTo} is at most {@code upTo}. Any other record is obsolete if it lies before {@code restatedFrom}. A loss that
+     * {@link #replay} has reported counts as both kinds of record, so it is reported again until both are obsolete.
      *
      * <p>All appended records and the new {@link #trimmedUpTo} must be durable before anything is deleted. Deletion may
      * happen later and in large units. It should not delay the caller, and its failure does not fail the storage.

@@ -24,12 +24,6 @@ import org.junit.jupiter.api.Test;
  * lasts from one start of the storage to the next stop.
  */
 class DamagedJournalTest extends SmallSegments {
-    private Fixture.TolerantVisitor restartToleratingCorruption() throws StorageException {
-        storage.close();
-        storage = fresh();
-        return Fixture.startToleratingCorruption(storage);
-    }
-
     private void assertStartFails(String file, String why) {
         assertThatThrownBy(this::restartToleratingCorruption)
                 .isInstanceOfSatisfying(

@@ -60,6 +60,12 @@ public abstract class SmallSegments {
         return Fixture.start(storage);
     }
 
+    Fixture.TolerantVisitor restartToleratingCorruption() throws StorageException {
+        storage.close();
+        storage = fresh();
+        return Fixture.startToleratingCorruption(storage);
+    }
+
     /** Makes free space low, so that all trimmed files are deleted instead of reused. */
     void almostFull() throws Exception {
         disk.capacity = disk.used() + 10 * Fixture.SEGMENT_BYTES;

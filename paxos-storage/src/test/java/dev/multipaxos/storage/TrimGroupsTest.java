@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage.GroupTrim;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.storage.Fixture.Lost;
 import dev.multipaxos.storage.Fixture.Stored;
 import dev.multipaxos.storage.format.JournalFiles;
 import java.io.IOException;
@@ -52,6 +53,50 @@ class TrimGroupsTest extends SmallSegments {
         storage.trimGroups(List.of(new GroupTrim(1, 0, 0, end), new GroupTrim(3, 0, 0, end)), 0);
         assertThat(slots(2)).containsExactly(3L);
         assertThat(slots(1)).containsExactly(4L, 5L, 6L, 7L);
+    }
+
+    /** Writes a record without a slot, declares the group's earlier records obsolete, and deletes none of them. */
+    private Stored restate(int group) throws StorageException {
+        long from = storage.durablePosition();
+        Stored copy = Stored.of(group, 0, 100);
+        copy.appendTo(storage);
+        storage.trim(group, slot, from, Long.MAX_VALUE);
+        return copy;
+    }
+
+    /** The lost copy of the promise lay among slots that are trimmed, so those slots alone would not keep the gap. */
+    @Test
+    void the_evidence_of_a_lost_promise_stays_until_its_group_has_restated_it() throws Exception {
+        write(1, 1);
+        restate(1);
+        write(2, 4);
+        disk.remove(JournalFiles.segment(disk, 0));
+        Lost lost = new Lost(1, 1, 1, 5, Fixture.NODE);
+        assertThat(restartToleratingCorruption().lost).contains(lost);
+
+        trim(2, slot);
+        assertThat(restartToleratingCorruption().lost).contains(lost);
+
+        restate(1);
+        storage.trimGroups(List.of(), 0);
+        assertThat(restartToleratingCorruption().lost).isEmpty();
+    }
+
+    @Test
+    void an_older_copy_stays_while_the_copy_that_replaced_it_is_lost() throws Exception {
+        Stored older = restate(1);
+        write(2, 3);
+        restate(1);
+        write(2, 4);
+        disk.remove(JournalFiles.segment(disk, 1));
+        assertThat(restartToleratingCorruption().found).containsOnlyOnce(older);
+
+        trim(2, slot);
+        assertThat(restartToleratingCorruption().found).containsOnlyOnce(older);
+
+        long end = storage.durablePosition();
+        storage.trimGroups(List.of(new GroupTrim(1, slot, end, 0)), 0);
+        assertThat(restartToleratingCorruption().found).doesNotContain(older);
     }
 
     /** Group 1 is removed. Group 2 is only trimmed, so it keeps its trim point even if none of its records remain. */

@@ -185,10 +185,20 @@ public final class JournalWriter {
         Record record = written instanceof Record.Installed snapshot
                 ? journalMetadata.installing(snapshot.slot(), retainedFrom.getAsLong())
                 : written;
+        boolean needsPromise = record instanceof Record.Accepted vote && mayLosePromise(vote);
         records.append(record, promised);
         journalMetadata.note(record);
         appended++;
         unsynced = true;
+        if (needsPromise) {
+            restate(journalMetadata.promise());
+        }
+    }
+
+    /** {@return whether a vote raises the promise, and a trim that has copied the old promise may delete the vote} */
+    private boolean mayLosePromise(Record.Accepted vote) {
+        return (trim != null || vote.slot() <= trimmedUpTo)
+                && journalMetadata.promised().isBelow(vote.ballot());
     }
 
     /** Implements {@link JournalQueue#backfill}. */

@@ -103,6 +103,31 @@ class JournalWriterTest {
         assertThat(journal.trims).containsExactly("up to 5, rewritten after 1 of 2, kept 0");
     }
 
+    /** A new leader may propose a chosen value again, to a member that has missed its {@code Prepare}. */
+    @Test
+    void a_promise_gets_its_own_record_if_the_vote_that_implies_it_is_trimmed() throws StorageException {
+        Record.Accepted whileTrimming = new Record.Accepted(6, new Ballot(8, 1), Value.NO_OP);
+        Record.Accepted afterTrim = new Record.Accepted(7, new Ballot(9, 1), Value.NO_OP);
+        Record.Accepted kept = new Record.Accepted(8, new Ballot(10, 1), Value.NO_OP);
+        writer.trim(5, 0, 0);
+        writer.append(whileTrimming, whileTrimming.ballot());
+        writer.trim(7, 0, 0);
+        write();
+        writer.append(afterTrim, afterTrim.ballot());
+        writer.append(kept, kept.ballot());
+        writer.sync(3);
+        write();
+
+        assertThat(journal.records)
+                .containsExactly(
+                        whileTrimming,
+                        new Record.Promised(whileTrimming.ballot()),
+                        afterTrim,
+                        new Record.Promised(afterTrim.ballot()),
+                        kept);
+        assertThat(writer.writer().durable()).isEqualTo(3);
+    }
+
     /**
      * A stored refusal records that the cluster has barred this data directory. The refusal is stored together with the
      * feature levels that the directory requires.

@@ -37,6 +37,8 @@ final class GroupIndex {
     // The group no longer needs the segments before this one, because later segments hold copies of its live records.
     private int firstUncopied;
 
+    private long damagedEnd; // The journal position after the group's last corrupt region, or 0.
+
     void copiedBefore(int inSegment) {
         firstUncopied = Math.max(firstUncopied, inSegment);
     }
@@ -102,6 +104,11 @@ final class GroupIndex {
         }
     }
 
+    /** Records that the record without slots that was {@linkplain #hold held} last stands for a corrupt region. */
+    void markDamaged() {
+        damagedEnd = slotlessEnd[segments - 1];
+    }
+
     /** {@return the group's records in the newest segment, which has this number; null if there are none} */
     SegmentSummary.@Nullable Extent extentIn(int newest) {
         int last = segments - 1;
@@ -115,8 +122,10 @@ final class GroupIndex {
         if (point.upTo() == GroupTrim.GONE) { // No later trim would cover corruption that is attributed to the group.
             return none;
         }
+        // A corrupt region may have held the copies that made the older records without slots obsolete.
+        long restatedFrom = damagedEnd > point.restatedFrom() ? 0 : point.restatedFrom();
         for (int i = lowerBound(segment, segments, firstUncopied); i < segments; i++) {
-            if (highestSlot[i] > point.upTo() || slotlessEnd[i] > point.restatedFrom()) {
+            if (highestSlot[i] > point.upTo() || slotlessEnd[i] > restatedFrom) {
                 return segment[i];
             }
         }

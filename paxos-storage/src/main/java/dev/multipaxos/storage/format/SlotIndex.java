@@ -110,23 +110,26 @@ public final class SlotIndex {
 
     /**
      * Adds a corrupt region after the last added record, so that a read of the slots in that region detects the loss.
+     * The region counts as holding every kind of state: it is the only evidence of a promise that it may have held.
      */
     public synchronized void addDamaged(int offset, int offsetEnd, BatchSummary lost) {
         isBlockEnded = true; // The region gets its own block, so that its slots are not mixed with those of others.
         extend(offset, offsetEnd, 0);
         for (int i = 0; i < lost.count(); i++) {
             touch(lost.group(i), offsetEnd, 0, lost.slotFrom(i), lost.slotTo(i));
+            touch(lost.group(i), offsetEnd, 0, 0, 0).markDamaged();
         }
         isBlockEnded = true;
     }
 
-    private void touch(int inGroup, int offsetEnd, int length, long from, long to) {
+    private GroupIndex touch(int inGroup, int offsetEnd, int length, long from, long to) {
         GroupIndex group = groups.computeIfAbsent(inGroup, none -> new GroupIndex());
         Segment file = segments.get(segments.size() - 1);
         group.hold(segmentsGone + segments.size() - 1, from, to, file.position(offsetEnd));
         if (to != 0) {
             group.add(blocks - 1, length, from, to);
         }
+        return group;
     }
 
     private void extend(int offset, int offsetEnd, int previousCrc) {

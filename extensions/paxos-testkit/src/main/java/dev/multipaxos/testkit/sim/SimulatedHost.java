@@ -244,7 +244,8 @@ abstract class SimulatedHost extends SimulatedProcess {
         options.membership = joinConfig == null ? world.initialMembers() : Membership.of(List.of());
         options.joinConfig = joinConfig;
         options.bind = "any:1";
-        options.storage = new ObservedHostStorage(files, this::part, this::onCompaction);
+        options.storage =
+                new ObservedHostStorage(new TrimCheck(files, disk, world::found), this::part, this::onCompaction);
         options.transport = transport();
         options.timing = world.timing;
         options.limits = world.limits;

@@ -332,7 +332,7 @@ final class SimulatedNode extends SimulatedProcess {
                         .storage(
                                 id,
                                 new ObservedStorage(
-                                        files,
+                                        new TrimCheck(files, disk, simulation::found),
                                         facts,
                                         invariantChecker,
                                         scrubber::finds,

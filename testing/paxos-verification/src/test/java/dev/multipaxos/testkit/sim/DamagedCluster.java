@@ -90,7 +90,8 @@ final class DamagedCluster {
         }
     }
 
-    private boolean within(Duration time, BooleanSupplier condition) {
+    /** {@return whether the condition holds} Time passes until it does, but no more than the given time. */
+    boolean within(Duration time, BooleanSupplier condition) {
         for (long left = time.dividedBy(TICK); left > 0 && !condition.getAsBoolean(); left--) {
             tick();
         }

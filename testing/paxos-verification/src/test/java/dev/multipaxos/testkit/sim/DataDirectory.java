@@ -172,6 +172,19 @@ final class DataDirectory {
         assertThat(layout().segments).isNotEmpty();
     }
 
+    /** Seals the active segment of a stopped member, as a start does that finds an unfinished write. */
+    void sealActiveSegment() throws IOException {
+        String name = filesOf(FileKind.ACTIVE_SEGMENT).get(0);
+        byte[] content = read(name);
+        content[content.length - 1] = 1;
+        write(name, content);
+        try (FileStorage files = FileStorage.on(disk, Runnable::run, new SplittableRandom(0)::nextLong)
+                .withSegmentBytes(DamagedMember.SEGMENT_BYTES)) {
+            files.open(files.node(), Objects.requireNonNull(files.foundingRecord()));
+            files.replay((group, kind, slotFrom, slotTo, body) -> {});
+        }
+    }
+
     // ---- moves
 
     /** Moves the files whose names contain a text to {@link #elsewhere}. */
