@@ -69,10 +69,7 @@ final class StoredPromises {
         promised.merge(group, ballot(promisedRound, promisedNode), Ballot::max);
     }
 
-    void remove(int group) {
-        promised.remove(group);
-    }
-
+    /** {@return a view of the groups that have made a promise} */
     Set<Integer> groups() {
         return promised.keySet();
     }

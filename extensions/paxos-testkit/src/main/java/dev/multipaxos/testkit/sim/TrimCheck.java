@@ -72,11 +72,11 @@ final class TrimCheck extends ForwardingStorage {
     @Override
     public void trimGroups(List<GroupTrim> trims, long keepBytes) throws StorageException {
         super.trimGroups(trims, keepBytes);
-        trims.stream().filter(trim -> trim.upTo() == GroupTrim.GONE).forEach(trim -> promised.remove(trim.group()));
         check();
     }
 
     private void check() {
+        promised.groups().removeIf(group -> trimmedUpTo(group) == GroupTrim.GONE);
         StoredPromises kept;
         try {
             kept = StoredPromises.on(disk);
@@ -88,7 +88,7 @@ final class TrimCheck extends ForwardingStorage {
         }
         for (int group : promised.groups()) {
             Ballot ballot = promised.of(group);
-            if (trimmedUpTo(group) != GroupTrim.GONE && kept.of(group).isBelow(ballot)) {
+            if (kept.of(group).isBelow(ballot)) {
                 found.accept(new AssertionError("trimming: after a trim, " + disk.describe("") + " has neither the"
                         + " promise " + ballot + " of group " + group + " nor the evidence of its loss"));
             }

@@ -25,16 +25,20 @@ class TrimCheckTest {
 
     private final SimulatedDisk disk = new SimulatedDisk("disk");
     private final List<AssertionError> found = new ArrayList<>();
-    private final DurableStorage storage = new TrimCheck(
-            FileStorage.on(disk, Runnable::run, new SplittableRandom(1)::nextLong)
-                    .withSegmentBytes(FileStorage.SEGMENT_BYTES_MIN),
-            disk,
-            found::add);
+    private final SplittableRandom ids = new SplittableRandom(1);
+    private DurableStorage storage;
+
+    private void start() throws StorageException {
+        FileStorage files =
+                FileStorage.on(disk, Runnable::run, ids::nextLong).withSegmentBytes(FileStorage.SEGMENT_BYTES_MIN);
+        storage = new TrimCheck(files, disk, found::add);
+        storage.open(1, Bytes.utf8("members"));
+        storage.replay((group, kind, slotFrom, slotTo, body) -> {});
+    }
 
     @BeforeEach
     void promiseInASealedSegment() throws StorageException {
-        storage.open(1, Bytes.utf8("members"));
-        storage.replay((group, kind, slotFrom, slotTo, body) -> {});
+        start();
         append(new Record.Promised(BALLOT), 0);
         for (int slot = 1; slot <= 4; slot++) {
             storage.append(FILLER, RecordCodec.STATE, slot, slot, 0, 0, Bytes.EMPTY, Bytes.wrap(new byte[3_000]));
@@ -87,10 +91,14 @@ class TrimCheckTest {
     }
 
     @Test
-    void a_removed_group_needs_no_promise() throws StorageException {
-        storage.trimGroups(List.of(new GroupTrim(GROUP, GroupTrim.GONE, storage.durablePosition(), 0)), 0);
+    void a_removed_group_needs_no_promise_even_if_a_restart_has_found_its_records() throws StorageException {
+        storage.trimGroups(List.of(new GroupTrim(GROUP, GroupTrim.GONE, storage.durablePosition(), 0)), Long.MAX_VALUE);
+        storage.close();
+        start();
+        storage.trimGroups(List.of(), 0);
         storage.trimGroups(List.of(), 0);
 
+        assertThat(storage.trimmedUpTo(GROUP)).isZero();
         assertThat(found).isEmpty();
     }
 }
