@@ -4,14 +4,14 @@ import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs simulations with consecutive seeds until enough runs have passed or one run fails. Each run uses a single
- * thread. The reported failure does not depend on the number of threads, because seeds are assigned in order and the
- * failing seed with the lowest index is reported.
+ * Runs simulations with consecutive seeds until enough have run, or optionally until one fails. Each run uses a single
+ * thread. The first failure does not depend on the number of threads, because seeds are assigned in order.
  */
 final class Exploration {
 
@@ -34,8 +34,8 @@ final class Exploration {
     private long elections;
     private long crashes;
     private long traceHashes; // combined over all seeds, independent of completion order
-    private long failedAt = Long.MAX_VALUE; // the lowest index of a failed seed
-    private @Nullable Violation violation;
+    private boolean keepsGoing;
+    private final TreeMap<Long, Violation> violations = new TreeMap<>(); // by the index of the seed
     private @Nullable Throwable broken;
 
     Exploration(
@@ -59,10 +59,11 @@ final class Exploration {
      * Runs the seeds and prints progress every few seconds.
      *
      * @param threads the number of seeds to run in parallel
-     * @return the first violation, or null
+     * @param keepsGoing whether further seeds begin after a failure
+     * @return the violations, in the order of their seeds
      */
-    @Nullable
-    Violation run(int threads) throws InterruptedException {
+    List<Violation> run(int threads, boolean keepsGoing) throws InterruptedException {
+        this.keepsGoing = keepsGoing;
         List<Thread> workers = new ArrayList<>();
         for (int i = 1; i <= threads; i++) {
             Thread worker = new Thread(this::work, "simulate-" + i);
@@ -83,7 +84,7 @@ final class Exploration {
         if (broken != null) {
             throw new IllegalStateException("the simulator itself failed", broken);
         }
-        return violation;
+        return List.copyOf(violations.values());
     }
 
     private void work() {
@@ -101,7 +102,7 @@ final class Exploration {
 
     private synchronized long next() {
         boolean over = assigned == seeds
-                || failedAt != Long.MAX_VALUE
+                || (!keepsGoing && !violations.isEmpty())
                 || broken != null
                 || (nanos >= 0 && System.nanoTime() - startNanos >= nanos);
         return over ? -1 : assigned++;
@@ -118,9 +119,9 @@ final class Exploration {
     }
 
     private synchronized void failed(long place, Violation found) {
-        if (place < failedAt) {
-            failedAt = place;
-            violation = found;
+        violations.put(place, found);
+        if (keepsGoing) {
+            out.println("failed: " + found.getMessage());
         }
     }
 
@@ -141,6 +142,11 @@ final class Exploration {
                 elections,
                 crashes,
                 coverage);
+    }
+
+    /** {@return the number of seeds that have passed or failed} */
+    synchronized long seedsRun() {
+        return done + violations.size();
     }
 
     /** {@return a hash of all events in all seeds} */

@@ -13,8 +13,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -54,6 +56,11 @@ public final class Simulate implements Callable<Integer> {
 
     @Option(names = "--threads", paramLabel = "N", description = "Run N seeds in parallel (${DEFAULT-VALUE}).")
     private int threads = 1;
+
+    @Option(
+            names = "--keep-going",
+            description = "Continue after a failure, and end with the failures grouped by check. They are not shrunk.")
+    private boolean keepsGoing;
 
     @Option(
             names = "--seed",
@@ -166,8 +173,8 @@ public final class Simulate implements Callable<Integer> {
         mustBePositive("--seeds", seeds);
         mustBePositive("--events", events);
         mustBePositive("--threads", (long) threads);
-        if (seed != null && (seeds != null || time != null || first != null)) {
-            throw wrong("--seed replays one seed and cannot be combined with --seeds, --first or --time");
+        if (seed != null && (seeds != null || time != null || first != null || keepsGoing)) {
+            throw wrong("--seed replays one seed and cannot be combined with --seeds, --first, --time or --keep-going");
         }
         if (seed == null && (trace || diagram != null)) {
             throw wrong("--trace and --diagram require --seed");
@@ -197,9 +204,9 @@ public final class Simulate implements Callable<Integer> {
         long most = seeds != null ? seeds : time != null ? Long.MAX_VALUE : 1_000;
         long nanos = time == null ? -1 : time.toNanos();
         Exploration exploration = new Exploration(simulations, from, most, nanos, config, events, out);
-        Violation found = exploration.run(threads);
-        if (found != null) {
-            return fail(found);
+        List<Violation> found = exploration.run(threads, keepsGoing);
+        if (!found.isEmpty()) {
+            return keepsGoing ? listByCheck(found, exploration, from) : fail(found.get(0));
         }
         out.println(exploration.summary() + "; no violation; first seed " + from + "; trace hash "
                 + HexFormat.of().toHexDigits(exploration.traceHashes()));
@@ -208,6 +215,26 @@ public final class Simulate implements Callable<Integer> {
             out.println("never hit: " + String.join(" ", missing));
         }
         return CLEAN;
+    }
+
+    /** The totals come last, because {@code bin/nightly} shows the last line. */
+    private int listByCheck(List<Violation> found, Exploration exploration, long from) {
+        out.println("passed: " + exploration.summary());
+        found.stream()
+                .collect(Collectors.groupingBy(Violation::check, TreeMap::new, Collectors.toList()))
+                .forEach((check, violations) -> {
+                    out.println(check + ": " + violations.size() + " failed");
+                    violations.forEach(
+                            one -> out.println("  " + one.reproduction().command()));
+                });
+        out.printf(
+                Locale.ROOT,
+                "%,d of %,d seeds failed, %.1f per thousand; first seed %d%n",
+                found.size(),
+                exploration.seedsRun(),
+                1_000.0 * found.size() / exploration.seedsRun(),
+                from);
+        return FAILED;
     }
 
     private int replay(Reproduction again) throws IOException {

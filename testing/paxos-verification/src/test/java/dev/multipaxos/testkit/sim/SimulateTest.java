@@ -113,6 +113,24 @@ class SimulateTest {
                 .contains("one value for each slot");
     }
 
+    @Test
+    @Tag("slow")
+    void a_run_that_keeps_going_ends_with_all_failures_grouped_by_check() {
+        Function<Reproduction, Simulation> brokenIfOdd = of -> of.seed() % 2 == 0
+                ? new Simulation(of.seed(), of.config())
+                : new Simulation(of.seed(), of.config(), PlantedBug.VALUE_CHANGED.faultHook());
+
+        String output = command(
+                brokenIfOdd, "--keep-going", "--seeds=4", "--first=1", "--events=5000", "--config=nodes=3,faults=none");
+
+        assertThat(output).startsWith("1: ").contains("passed: 2 seeds, ").endsWith("""
+                        one value for each slot and ballot: 2 failed
+                          bin/simulate --seed 1 --events 5000 --config nodes=3,faults=none
+                          bin/simulate --seed 3 --events 5000 --config nodes=3,faults=none
+                        2 of 4 seeds failed, 500.0 per thousand; first seed 1
+                        """);
+    }
+
     private static String command(String... arguments) {
         return command(of -> new Simulation(of.seed(), of.config()), arguments);
     }
