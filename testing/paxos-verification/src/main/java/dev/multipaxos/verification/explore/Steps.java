@@ -424,8 +424,8 @@ final class Steps {
 
     /**
      * Checks three assumptions. First, the same state and input give the same outcome. Second, a duplicate message
-     * leaves the state unchanged. Third, two states behave in the same way if the explorer merges them because they
-     * have the same {@link CanonicalState}.
+     * {@linkplain Duplicates has no effect}. Third, two states behave in the same way if the explorer merges them
+     * because they have the same {@link CanonicalState}.
      */
     private void checkFunction(Local local, int input, Turn turn, Outcome outcome) {
         NodeState after = turn.after();
@@ -437,7 +437,7 @@ final class Steps {
         if (input < NON_MESSAGE) {
             NodeState repeated = run(after, input).after();
             check(
-                    repeated.replica().equals(after.replica()),
+                    Duplicates.hasNoEffect(after.replica(), repeated.replica()),
                     () -> "explorable: a duplicate of " + messageTable.numberedMessage(input) + " changes " + after
                             + " to " + repeated);
         }
