@@ -43,6 +43,7 @@ import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.PeerGate;
 import dev.multipaxos.runtime.peer.PeerNetwork;
+import dev.multipaxos.runtime.peer.VoteReports.Electorate;
 import dev.multipaxos.runtime.store.QueryRunner;
 import dev.multipaxos.runtime.store.StoreFileCheck;
 import dev.multipaxos.runtime.store.ViewQuery;
@@ -63,6 +64,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -522,8 +524,13 @@ public final class GroupRuntime<C, R> {
                         && executed <= assembly.leadership().chosenAtElection());
     }
 
-    /** {@return the value of {@link NodeStatus.Log#commitObstacle}, given the member that leads or 0} */
-    public String commitObstacle(int leader) {
+    /**
+     * {@return the value of {@link NodeStatus.Log#commitObstacle}}
+     *
+     * @param leader the member that leads, or 0
+     * @param exists false for a member whose host has deleted its replica
+     */
+    public String commitObstacle(int leader, IntPredicate exists) {
         if (leader == 0) {
             return "";
         } else if (leader == node && assembly.check().hangs(time.nanoTime())) {
@@ -534,9 +541,12 @@ public final class GroupRuntime<C, R> {
         Register register = assembly.execution().members().now();
         Configuration next = register.at(
                 assembly.apply().executedUpTo() + 1, settings.limits().alpha());
-        String obstacle = network().links().commitObstacle(groupId(), node, leader, next);
+        String obstacle =
+                network().links().commitObstacle(groupId(), node, leader, new Electorate(next, false, exists));
         return obstacle.isEmpty() && !register.isSettled()
-                ? network().links().commitObstacle(groupId(), node, leader, register.members())
+                ? network()
+                        .links()
+                        .commitObstacle(groupId(), node, leader, new Electorate(register.members(), true, exists))
                 : obstacle;
     }
 

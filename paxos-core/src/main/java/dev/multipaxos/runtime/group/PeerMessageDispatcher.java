@@ -1,7 +1,6 @@
 package dev.multipaxos.runtime.group;
 
 import dev.multipaxos.core.Message;
-import dev.multipaxos.core.Quorums;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.leadership.AdmissionControl;
 import dev.multipaxos.runtime.leadership.Leadership;
@@ -329,9 +328,8 @@ final class PeerMessageDispatcher implements PeerFrames {
                 leadership.onConnected(from);
             }
         } else {
-            Quorums quorums = replica.register().members().quorums();
             boolean cannotVote = parts.voteObstacles().cannotVote(clock.nowNanos());
-            ControlMessage.Probe.Votes votes = links.votes().report(self, cannotVote, quorums);
+            ControlMessage.Probe.Votes votes = links.votes().report(self, cannotVote, replica.register());
             long writeNanos = parts.storage().writingNanos();
             parts.network()
                     .send(from, new ControlMessage.Probe(probe.sentNanos(), probe.isLong(), true, writeNanos, votes));

@@ -97,7 +97,7 @@ final class StatusCollector {
                 .damaged(
                         (why == null && assembly.snapshots().isDamaged()) || isStoreDamaged || !missingMarker.isEmpty())
                 .missingMarker(missingMarker)
-                .commitObstacle(why == null ? member.commitObstacle(view.leader()) : "")
+                .commitObstacle(why == null ? member.commitObstacle(view.leader(), any -> true) : "")
                 .divergence(disagreement.text(), disagreement.isOutvoted())
                 .cursors(member.cursors())
                 .workProblems(workProblems == null ? List.of() : workProblems.describe())

@@ -18,6 +18,8 @@ final class GroupView {
 
     private volatile int leader; // The leader's host, or 0 if no leader is known.
     private volatile long sinceNanos; // The time at which the leader last changed.
+    private volatile long unservedNanos; // The time at which the last leader that could commit was lost.
+    private boolean wasServed; // Whether a leader could commit since then.
     private volatile long chosenUpTo;
     private volatile long behindSlots;
     private volatile long slotsPerSecond;
@@ -36,6 +38,7 @@ final class GroupView {
 
     GroupView(long nowNanos, boolean isRecovered) {
         this.sinceNanos = nowNanos;
+        this.unservedNanos = nowNanos;
         this.createdNanos = nowNanos;
         this.movedNanos = nowNanos;
         this.isRecovered = isRecovered;
@@ -63,22 +66,36 @@ final class GroupView {
                 lostData,
                 node != null && node.assembly().backfill().isCopying(),
                 node == null ? List.of() : node.cursors(),
-                node == null
-                        ? ""
-                        : node.commitObstacle(
-                                node.assembly().leadership().view().leader()),
+                node == null ? "" : commitObstacle(node, entry),
                 node == null ? Disagreement.NONE : node.disagreement());
+    }
+
+    private static String commitObstacle(GroupRuntime<?, ?> node, GroupEntry entry) {
+        return node.commitObstacle(node.assembly().leadership().view().leader(), member -> !entry.isReplaced(member));
+    }
+
+    /** Ends the time without a leader if this host can commit through the known one. It is called once a second. */
+    void confirmLeader(GroupRuntime<?, ?> node, GroupEntry entry) {
+        if (leader != 0 && !wasServed) {
+            wasServed = commitObstacle(node, entry).isEmpty();
+        }
     }
 
     void opened(long upTo, long nowNanos) {
         chosenUpTo = upTo;
         countedUpTo = upTo;
         sinceNanos = nowNanos;
+        unservedNanos = nowNanos;
     }
 
     void update(Replica replica, long nowNanos) {
         int known = Placement.hostOf(replica.leader());
+        wasServed |= replica.chosenUpTo() > chosenUpTo && leader != 0;
         if (known != leader) {
+            if (known == 0 && wasServed) {
+                unservedNanos = nowNanos;
+                wasServed = false;
+            }
             sinceNanos = nowNanos;
             leader = known;
             reportedLeaderless = false;
@@ -162,7 +179,7 @@ final class GroupView {
                 entry.hosts(),
                 entry.isMoving(),
                 known,
-                Duration.ofNanos(lacks ? Math.max(1, nowNanos - sinceNanos) : 0),
+                Duration.ofNanos(lacks ? Math.max(1, nowNanos - unservedNanos) : 0),
                 chosenUpTo,
                 behindSlots,
                 slotsPerSecond,

@@ -260,6 +260,9 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     void measure() {
         view.count();
         Open<S, C, R> now = open;
+        if (now != null) {
+            view.confirmLeader(now.node(), entry);
+        }
         reportStalled(
                 now == null
                         ? failure != null

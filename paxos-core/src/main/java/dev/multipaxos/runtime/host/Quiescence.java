@@ -111,9 +111,10 @@ final class Quiescence {
         }
     }
 
+    /** If a replaced member counted, this replica could believe that it reaches a quorum, and distrust new members. */
     private boolean isReachable(int member) {
         int on = Placement.hostOf(member);
-        return on == self ? member == replica.self() : peers.get(on).isReachable();
+        return on == self ? member == replica.self() : peers.get(on).isReachable() && !entry.isReplaced(member);
     }
 
     // ---- while this host leads

@@ -1,7 +1,6 @@
 package dev.multipaxos.runtime.peer;
 
 import dev.multipaxos.Timing;
-import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Parameters;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.runtime.loop.TurnClock;
@@ -92,9 +91,9 @@ public final class PeerLinks {
     }
 
     /** Implements {@link VoteReports#commitObstacle} for this member's group. Any thread may call this. */
-    public String commitObstacle(int group, int self, int leader, Configuration members) {
+    public String commitObstacle(int group, int self, int leader, VoteReports.Electorate electorate) {
         return votes.commitObstacle(
-                group, processOf.applyAsInt(self), processOf.applyAsInt(leader), members, processOf);
+                group, processOf.applyAsInt(self), processOf.applyAsInt(leader), electorate, processOf);
     }
 
     /**

@@ -186,6 +186,12 @@ public record GroupEntry(
         return null;
     }
 
+    /** {@return whether a member's host has a newer placement, and therefore no longer runs that member} */
+    public boolean isReplaced(int member) {
+        Placement newest = on(Placement.hostOf(member));
+        return newest != null && newest.member() > member;
+    }
+
     /** {@return the most recently created placement} */
     public Placement newest() {
         return placements.get(placements.size() - 1);

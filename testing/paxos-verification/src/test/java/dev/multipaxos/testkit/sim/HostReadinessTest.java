@@ -6,6 +6,7 @@ import dev.multipaxos.NodeHealth;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 /** Tests when a host with one group is ready. Host 1 leads that group at first. */
@@ -95,6 +96,69 @@ class HostReadinessTest {
         world.host(3).kill();
 
         awaitReady(1, false);
+    }
+
+    /** Host 3 still answers heartbeats, so the leader stays. Host 2 could vote, but not as the member that it was. */
+    @Test
+    void a_replica_that_its_host_has_deleted_does_not_count_as_a_voter() {
+        start(3);
+        world.host(3).disk.fill(3 * world.segmentBytes);
+        awaitReady(3, false);
+        world.pass(Duration.ofSeconds(2));
+        assertThat(health(1).isReady()).as("two replicas still vote").isTrue();
+
+        CompletableFuture<?> rebuilt = world.host(1).calls().move(GROUP, 2, 2);
+
+        awaitReady(1, false);
+        world.pass(Duration.ofSeconds(2));
+        assertThat(health(1).toString()).startsWith("not ready").contains("lacks a quorum, because members [2, 3]");
+        world.host(3).disk.heal();
+        world.await(rebuilt);
+        awaitReady(1, true);
+    }
+
+    /** Starts five hosts, and returns those of the group. The catalog keeps its quorum without two of them. */
+    private List<Integer> startWithSpareHosts() {
+        world.bootstrap(5);
+        world.create(Ledger.Kind.SMALL, GROUP);
+        return world.catalog().group(GROUP).hosts();
+    }
+
+    /** Drops the group's frames until the host knows no leader, and then waits for a new one. */
+    private void loseAndElectLeader(int host, Runnable whileLeaderless) {
+        BooleanSupplier knowsLeader = () -> world.host(host).replica(GROUP).leader() != 0;
+        world.network.filter = (from, to, frame) -> !SteppedHosts.isOfGroup(frame);
+        CompletableFuture<Long> unused = world.propose(host, GROUP, Duration.ofSeconds(1));
+        world.await("the leader is lost", Duration.ofSeconds(10), () -> !knowsLeader.getAsBoolean());
+        world.pass(Duration.ofMillis(200));
+        whileLeaderless.run();
+        world.network.heal();
+        world.await("a leader is elected", Duration.ofSeconds(10), knowsLeader);
+        world.pass(Duration.ofSeconds(3));
+    }
+
+    @Test
+    void leaders_that_cannot_commit_do_not_restart_the_time_without_a_leader() {
+        List<Integer> hosts = startWithSpareHosts();
+        int host = hosts.get(0);
+        world.lead(host, GROUP);
+        world.host(hosts.get(1)).kill();
+        world.host(hosts.get(2)).disk.fill(3 * world.segmentBytes);
+        awaitReady(host, false);
+        loseAndElectLeader(host, () -> {});
+        loseAndElectLeader(host, () -> {});
+
+        loseAndElectLeader(host, () -> assertThat(health(host).isReady()).isFalse());
+    }
+
+    @Test
+    void a_host_stays_ready_through_repeated_short_elections() {
+        int host = startWithSpareHosts().get(0);
+        world.lead(host, GROUP);
+
+        for (int i = 0; i < 4; i++) {
+            loseAndElectLeader(host, () -> assertThat(health(host).isReady()).isTrue());
+        }
     }
 
     @Test

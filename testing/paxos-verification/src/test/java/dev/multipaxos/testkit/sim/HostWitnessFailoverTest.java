@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import org.junit.jupiter.api.Test;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -50,9 +50,13 @@ class HostWitnessFailoverTest {
         }
     }
 
-    /** The lagging host has missed the move of a replica to the witness, and the leader is then killed. */
-    @Test
-    void a_host_that_missed_the_addition_of_a_witness_can_still_become_leader() {
+    /**
+     * The lagging host has missed the move of a replica to the witness. The leader's replica is then lost, or replaced
+     * with an empty one. In the second case, all hosts of the members that the lagging host knows are still reachable.
+     */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_host_that_missed_the_addition_of_a_witness_can_still_become_leader(boolean isLeaderRebuilt) {
         SteppedHosts world = new SteppedHosts(1);
         world.witnesses.add(WITNESS);
         world.bootstrap(4);
@@ -65,7 +69,12 @@ class HostWitnessFailoverTest {
         long count = world.await(world.propose(LEADER, "a"));
         world.pass(world.elections(6));
 
-        world.host(LEADER).kill();
+        if (isLeaderRebuilt) {
+            CompletableFuture<?> unused = world.host(LEADER).calls().move("a", LEADER, LEADER);
+            world.await("the replica is deleted", world.elections(8), () -> world.leader("a") == 0);
+        } else {
+            world.host(LEADER).kill();
+        }
         world.network.filter = (from, to, frame) -> true;
 
         world.await("the lagging host leads", world.elections(20), () -> world.leader("a") == LAGGING);
