@@ -28,8 +28,12 @@ record FrozenNodes(NodeSimulation simulation, Swarm swarm, InvariantChecker chec
                 && running().containsAll(checker.members().members().nodes());
     }
 
+    /** A real witness shows its role by its version. A simulated one has a version, because it executes commands. */
     private NodeStatus status(int member) {
-        return simulation.node(member).group().status();
+        NodeStatus status = simulation.node(member).group().status();
+        return isWitness(member)
+                ? status.toBuilder().ownVersion(Integer.MAX_VALUE).build()
+                : status;
     }
 
     private List<NodeStatus> statuses() {

@@ -34,6 +34,9 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
      */
     private static final long REPAIR_MICROS = 1_200_000;
 
+    /** A node with a higher priority waits for the pause between transfers, according to the guide. */
+    private static final Duration TRANSFER_PAUSE_MAX = Duration.ofMinutes(10);
+
     // How long the leak check waits for a node to release its temporary state. The wait must exceed 30 s, because the
     // sender of a snapshot keeps state about the receiver for that long.
     private static final long QUIET_MICROS = 40_000_000;
@@ -386,6 +389,14 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
                 "repair: data lost on a corrupted disk is recovered from the peers, and the disk is intact again",
                 healed,
                 () -> repairs.areDone(now(), repairedBy));
+        await(
+                healed.stream()
+                        .mapToLong(node -> node.clock().micros(TRANSFER_PAUSE_MAX.toNanos()))
+                        .max()
+                        .orElse(0),
+                "liveness: the pause between transfers of the leadership ends",
+                healed,
+                () -> isWanted(leader(healed), healed) || healed.stream().noneMatch(SimulatedNode::pausesTransfers));
         // messages from earlier elections may still arrive
         long settled = now() + network.flightMicrosMax() + 10 * electionMicros;
         await(
@@ -432,9 +443,11 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
         long start = now();
         while (!reached.getAsBoolean()) {
             long late = now() - start - bound;
-            check(
-                    late <= 0 || healed.stream().anyMatch(node -> late <= node.shortcutPauseMicros(start)),
-                    () -> what + " within " + bound / 1_000 + " ms: " + healed);
+            if (late > 0 && healed.stream().noneMatch(node -> late <= node.shortcutPauseMicros(start))) {
+                String state = healed.toString();
+                throw new AssertionError(
+                        what + " within " + bound / 1_000 + " ms" + lateOrNever(start, reached) + ": " + state);
+            }
             step();
         }
     }

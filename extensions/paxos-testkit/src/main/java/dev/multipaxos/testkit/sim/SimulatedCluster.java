@@ -4,6 +4,7 @@ import dev.multipaxos.bytes.Bytes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -119,6 +120,21 @@ abstract class SimulatedCluster<P extends SimulatedProcess> {
             step();
         }
         advanceTo(time);
+    }
+
+    /**
+     * Runs on after a condition has missed its bound, for three times as long again.
+     *
+     * @return the words that tell whether the condition was only late
+     */
+    final String lateOrNever(long startMicros, BooleanSupplier condition) {
+        long endMicros = now + 3 * (now - startMicros);
+        boolean holds = false;
+        while (!holds && now < endMicros) {
+            runUntil(now + Swarm.TICK_MICROS);
+            holds = condition.getAsBoolean();
+        }
+        return (holds ? " (late, after " : " (not even after ") + (now - startMicros) / 1_000 + " ms)";
     }
 
     /** Advances the clock without running events. */

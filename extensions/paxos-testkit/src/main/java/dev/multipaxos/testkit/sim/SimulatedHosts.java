@@ -237,8 +237,9 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
         while (!isTrue.getAsBoolean()) {
             Duration limit = within.get();
             if (nanoTime() - start >= limit.toNanos()) {
+                String state = describe(isLate);
                 throw new AssertionError("liveness: timed out after " + limit.toMillis() + " ms waiting until " + what
-                        + "\n" + describe(isLate));
+                        + lateOrNever(start / 1_000, isTrue) + "\n" + state);
             }
             pass(timing.tick());
         }

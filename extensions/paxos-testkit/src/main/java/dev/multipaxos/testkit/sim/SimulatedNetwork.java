@@ -409,7 +409,7 @@ final class SimulatedNetwork {
     void notifyDisconnected(SimulatedTransport connector, int peer) {
         SimulatedProcess node = connector.node();
         simulation.at(simulation.now() + 1, Event.Kind.DIAL, node, node.incarnationNumber(), peer, () -> {
-            connector.receiver().onPeerDisconnected(peer);
+            connector.reportClosed(peer);
             node.wakeLoop();
         });
     }

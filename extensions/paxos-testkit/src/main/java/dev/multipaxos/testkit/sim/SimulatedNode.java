@@ -569,6 +569,11 @@ final class SimulatedNode extends SimulatedProcess {
                 && !listener.isFull();
     }
 
+    /** {@return whether the pause after a transfer for fitness still keeps this node from asking for the leadership} */
+    boolean pausesTransfers() {
+        return isUp() && !group().assembly().leaderFitness().allowsTransfer(clock.nanoTime());
+    }
+
     /** {@return whether the node would serve a read now without contacting a peer} */
     boolean holdsLease() {
         SteppedNode<Bytes, Bytes> node = running;

@@ -28,6 +28,7 @@ abstract class SimulatedTransport implements Transport {
     private final Set<Integer> connecting = new TreeSet<>();
     private final Set<Integer> links = new TreeSet<>(); // the peers that are connected
     private final Set<Integer> justLost = new TreeSet<>(); // the peers that were not dialled since their link closed
+    private final Set<Integer> unreported = new TreeSet<>(); // the peers whose closed link the node has not heard of
     private final Map<Long, Consumer<Bytes>> clients = new HashMap<>(); // by connection
     private final List<Unflushed> unflushed = new ArrayList<>();
     private final Set<SimulatedRequest> requests = new LinkedHashSet<>(); // the pending requests
@@ -75,7 +76,15 @@ abstract class SimulatedTransport implements Transport {
         unflushed.removeIf(frame -> frame.peer == peer);
         network.discardQueued(node.id(), peer);
         if (links.remove(peer)) {
+            unreported.add(peer);
             network.notifyDisconnected(this, peer);
+        }
+    }
+
+    /** Reports that {@link #disconnect} has closed a link, unless that is done. */
+    void reportClosed(int peer) {
+        if (unreported.remove(peer)) {
+            receiver().onPeerDisconnected(peer);
         }
     }
 
@@ -115,6 +124,7 @@ abstract class SimulatedTransport implements Transport {
     }
 
     void linked(SimulatedProcess peer) {
+        reportClosed(peer.id()); // A real transport reports the events of one peer in order.
         links.add(peer.id());
         network.discardQueued(node.id(), peer.id());
         receiver().onPeerConnected(peer.id());
