@@ -176,7 +176,8 @@ final class ForeignStateFaults {
         node.transport().receiver().onHello(0, "a joining node", HelloCodec.encode(hello));
         node.wakeLoop();
         if (!node.isUp()) {
-            return; // a disk fault has stopped the node while it handled the handshake
+            node.note(Step.Kind.NOTE, () -> "has stopped during the handshake of a joining node");
+            return;
         }
         Envelope envelope = new Envelope(cluster, 1, joinerId, node.id(), JOINER_STORAGE, 1, 0);
         for (int round = 1; round <= JOINER_ROUNDS; round++) {

@@ -37,8 +37,9 @@ final class HostInvariantChecker {
     record Part(GroupChecker group, int member) {}
 
     /** Holds the content of one decoded frame. */
-    private static final class Content implements PeerFrames {
-        private @Nullable Object decoded;
+    static final class Content implements PeerFrames {
+        @Nullable
+        Object decoded;
 
         @Override
         public void onMessage(Envelope envelope, Message message) {

@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit.sim;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Codec;
@@ -8,6 +9,7 @@ import dev.multipaxos.StateMachine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -19,14 +21,18 @@ class FailingQueryTest {
 
     private static final long EVENTS = 10_000;
 
-    /** With each of these seeds, the node goes down or the response is lost before the caller sees the failure. */
+    /** A run that ends with the event of the query cannot depend on what happens to the response. */
     @ParameterizedTest
     @ValueSource(longs = {3, 4, 28, 44, 48, 60, 62, 72, 77, 84, 92, 111})
     void a_failing_query_fails_the_run_even_if_its_caller_never_sees_the_failure(long seed) {
-        Simulation simulation = new Simulation(seed, SimulationConfig.DEFAULT, new FailingOnce(1 + (int) seed % 20));
+        FailingOnce workload = new FailingOnce(1 + (int) seed % 20);
+        Simulation simulation = new Simulation(seed, SimulationConfig.DEFAULT, workload);
+        AtomicLong failedAt = new AtomicLong(-1);
+        workload.atFailure = () -> failedAt.set(simulation.cluster().events());
 
         assertThatThrownBy(() -> simulation.run(EVENTS))
-                .isInstanceOf(Violation.class)
+                .isInstanceOfSatisfying(
+                        Violation.class, found -> assertThat(found.event()).isEqualTo(failedAt.get()))
                 .hasMessageContaining("a planted failure");
     }
 
@@ -34,6 +40,7 @@ class FailingQueryTest {
     private static final class FailingOnce implements Workload<Registers.Operation, Long> {
         private final Registers registers = new Registers();
         private int left;
+        private Runnable atFailure = () -> {};
 
         FailingOnce(int queries) {
             this.left = queries;
@@ -51,6 +58,7 @@ class FailingQueryTest {
                 @Override
                 public Long query(Registers.Operation query) {
                     if (--left == 0) {
+                        atFailure.run();
                         throw new AssertionError("a planted failure");
                     }
                     return machine.query(query);

@@ -5,7 +5,7 @@ import static dev.multipaxos.testkit.sim.Mutant.runtime;
 
 import java.util.List;
 
-/** Bugs in what the library says about itself. Each one is caught by one check of {@link Assurances} alone. */
+/** Bugs in what the library says about itself. Each check of {@link Assurances} alone catches one of them. */
 final class AssuranceMutants {
     private static final String TESTS = "testkit.sim.AssurancesTest.";
 
@@ -49,9 +49,25 @@ final class AssuranceMutants {
                     "false")
             .foundBy(TESTS + "a_member_that_cannot_send_is_not_ready");
 
+    private static final Mutant LOST_VOTE = runtime(
+                    "leadership/VoteObstacles",
+                    "LOST_VOTE_COUNTS_AS_VOTER",
+                    "a member is ready, although the quorum needs a member that has lost its vote in an undecided slot",
+                    "if (hasUndecidedLoss())",
+                    "if (false)")
+            .foundBy(TESTS + "no_member_is_ready_if_the_quorum_needs_a_lost_vote");
+
+    private static final Mutant HANG_WITH_HOLE = runtime(
+                    "leadership/VoteObstacles",
+                    "HANG_BEFORE_A_HOLE_COUNTS_AS_VOTER",
+                    "a hung member with a full log counts as a voter, because no slot waits for its state machine",
+                    "applyHangs || stall.runningNanos(nowNanos) >= ApplyStall.HANG_NANOS",
+                    "applyHangs")
+            .foundBy(TESTS + "no_member_is_ready_if_the_quorum_needs_a_member_that_hangs_and_lacks_a_slot");
+
     private AssuranceMutants() {}
 
     static List<Mutant> all() {
-        return List.of(READY, SAFE_TO_STOP, PASSING_PROBLEMS, TOLERANCE, HEALED_HEALTH);
+        return List.of(READY, SAFE_TO_STOP, PASSING_PROBLEMS, TOLERANCE, HEALED_HEALTH, LOST_VOTE, HANG_WITH_HOLE);
     }
 }

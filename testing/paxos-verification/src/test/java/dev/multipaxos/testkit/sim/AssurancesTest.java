@@ -9,9 +9,15 @@ import static dev.multipaxos.testkit.sim.FreezePlan.Kind.HUNG_DISK;
 import static dev.multipaxos.testkit.sim.FreezePlan.Kind.HUNG_STATE_MACHINE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.core.Message;
 import dev.multipaxos.testkit.sim.FreezePlan.Strike;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -104,16 +110,68 @@ class AssurancesTest {
                 .run(EVENTS);
     }
 
-    /** One of four members is down, and another has lost its vote in a slot that no election can decide without it. */
+    /** Two members have voted for a command. One is down, and the other has lost its vote. */
     @Test
-    void no_member_is_ready_if_the_quorum_needs_a_lost_vote() {
-        new Simulation(12_108_035_037_369L, SimulationConfig.parse("default")).run(20_000);
+    void no_member_is_ready_if_the_quorum_needs_a_lost_vote() throws IOException {
+        DamagedCluster cluster = new DamagedCluster(new DamagedMember.Setup(
+                false,
+                DamagedMember.Layout.FULL,
+                false,
+                0,
+                new AddressNetwork(Duration.ZERO),
+                new SplittableRandom(1)));
+        assertThat(cluster.heals()).isTrue();
+        cluster.snapshot();
+        DamagedMember down = cluster.members.get(0);
+        DamagedMember damaged = cluster.members.get(1);
+        DamagedMember intact = cluster.members.get(2);
+        intact.stop(true);
+        assertThat(cluster.write(down)).isTrue();
+        damaged.directory.moveAway(".log");
+        damaged.stop(true);
+        down.stop(true);
+
+        intact.start();
+        damaged.start();
+        cluster.pass(Duration.ofSeconds(20));
+
+        assertThat(cluster.write(intact)).isFalse();
+        for (int sample = 0; sample < 50; sample++) {
+            cluster.pass(Duration.ofMillis(200));
+            assertThat(intact.report()).contains("not ready");
+        }
+        down.start();
+        cluster.check(cluster.heals(), "the last voter is back");
     }
 
-    /** The member lacks one slot, and its log fills while the restore of a snapshot hangs. */
+    /**
+     * Host 2 lacks one slot, as a member does that waits for a restore. No slot therefore waits for its state machine,
+     * which hangs, and its log fills with votes.
+     */
     @Test
-    void no_member_is_ready_if_the_quorum_needs_a_member_whose_restore_hangs() {
-        new Simulation(185_039_146_375_516L, SimulationConfig.parse("default")).run(20_000);
+    void no_member_is_ready_if_the_quorum_needs_a_member_that_hangs_and_lacks_a_slot() {
+        SteppedHosts world = new SteppedHosts(1);
+        world.bootstrap(3);
+        world.create(Ledger.Kind.SMALL, "a");
+        world.lead(1, "a");
+        world.await(world.propose(2, "a"));
+        world.awaitQuiescence();
+        world.network.filter = (from, to, frame) -> to != 2 || !SteppedHosts.isOfGroup(frame);
+        world.await(world.propose(1, "a"));
+        world.network.filter = (from, to, frame) -> !(SteppedHosts.messageIn(frame) instanceof Message.CatchUpRequest);
+        world.host(3).kill();
+        world.host(2).workers().hangApply();
+        BooleanSupplier isReady =
+                () -> world.host(1).runtime().status().health().isReady();
+
+        CompletableFuture<Long> last = world.propose(1, "a");
+        for (int i = 0; i < 2 * world.limits.ring(); i++) {
+            last = world.propose(1, "a", Duration.ofMinutes(1));
+            world.pass(Duration.ofMillis(100));
+        }
+
+        world.await("host 1 is not ready", Duration.ofSeconds(20), () -> !isReady.getAsBoolean());
+        assertThat(last).isNotDone();
     }
 
     @Test

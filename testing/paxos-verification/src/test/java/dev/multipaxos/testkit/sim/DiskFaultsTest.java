@@ -76,9 +76,10 @@ class DiskFaultsTest {
 
     @Test
     void a_disk_that_loses_a_restored_snapshot_stops_only_its_own_node() {
-        Result result = new Simulation(81_000_044, SimulationConfig.DEFAULT, new Registers()).run(20_000);
-
-        assertThat(result.crashes()).isPositive();
+        SeedSearch.failDisksUntil(
+                "nodes=3,faults=none,force=PARTITION",
+                "node (\\d+) +· completes SnapshotTransfer\\[from=\\d+, to=\\1,",
+                "but that could not be recorded on the disk");
     }
 
     @Test

@@ -46,15 +46,13 @@ class ForeignStateTest {
         runUntil(Fault.FOREIGN_JOINER, 5, coverage -> coverage.count(Fault.FOREIGN_JOINER) > 10);
     }
 
-    /**
-     * With this seed, a disk fault stops a node during its handshake with a joining node. The simulation must not
-     * report that stop as a violation.
-     */
+    /** The simulation must not report that stop as a violation. */
     @Test
     void a_disk_fault_may_stop_a_node_during_the_handshake_of_a_joining_node() {
-        Simulation simulation = new Simulation(268862529403809L, SimulationConfig.DEFAULT, new Registers());
-        assertThat(simulation.run(20_000).coverage().count(Fault.FOREIGN_JOINER))
-                .isPositive();
+        SeedSearch.failDisksUntil(
+                "nodes=3,faults=none,force=FOREIGN_JOINER",
+                "FOREIGN_JOINER, node (\\d+)",
+                "has stopped during the handshake of a joining node");
     }
 
     /**

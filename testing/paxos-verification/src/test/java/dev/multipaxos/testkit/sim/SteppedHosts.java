@@ -6,6 +6,7 @@ import dev.multipaxos.GroupType;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Message;
 import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.runtime.host.HostedGroup;
 import dev.multipaxos.runtime.loop.TimeSource;
@@ -52,6 +53,19 @@ final class SteppedHosts extends SimulatedHosts<SteppedHost> implements TimeSour
         } catch (WireException e) {
             throw new AssertionError(e);
         }
+    }
+
+    /** {@return the protocol message in a frame of one of the application's groups; null for any other frame} */
+    static @Nullable Message messageIn(Bytes frame) {
+        HostInvariantChecker.Content content = new HostInvariantChecker.Content();
+        try {
+            if (isOfGroup(frame)) {
+                PeerCodec.decode(frame, content);
+            }
+        } catch (WireException e) {
+            throw new AssertionError(e);
+        }
+        return content.decoded instanceof Message message ? message : null;
     }
 
     @Override
