@@ -90,6 +90,9 @@
     <test.priorities>-XX:ThreadPriorityPolicy=1 -XX:-PrintWarnings</test.priorities>
     <!-- The tests that check log output must read Logback's modules. -->
     <test.reads/>
+    <!-- A module sets test.locale to test.persian to run its tests with a default locale whose digits are not ASCII. -->
+    <test.locale/>
+    <test.persian>-Duser.language=fa -Duser.country=IR</test.persian>
     <jacoco.skip>true</jacoco.skip>
     <argLine/>
     <!-- A module that is not published is not installed either. -->
@@ -322,7 +325,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>@{argLine} ${test.jvm} ${test.reads}</argLine>
+            <argLine>@{argLine} ${test.jvm} ${test.locale} ${test.reads}</argLine>
             <!-- The tests of a module share one JVM, so their order must be the same on every machine. -->
             <runOrder>alphabetical</runOrder>
             <environmentVariables>
@@ -349,7 +352,7 @@
               <configuration>
                 <forkCount>2</forkCount>
                 <!-- The searches run at nice 10, so that tests with real timeouts in other modules get the CPU first. -->
-                <argLine>@{argLine} ${test.optimized} ${test.priorities} -XX:JavaPriority5_To_OSPriority=10 -XX:CompilerThreadPriority=10 ${test.reads}</argLine>
+                <argLine>@{argLine} ${test.optimized} ${test.priorities} -XX:JavaPriority5_To_OSPriority=10 -XX:CompilerThreadPriority=10 ${test.locale} ${test.reads}</argLine>
                 <groups>search &amp; (${test.tags})</groups>
               </configuration>
             </execution>

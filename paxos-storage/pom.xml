@@ -13,6 +13,10 @@
   <name>Multipaxos :: Storage</name>
   <description>The journal and the snapshots of a Multipaxos node, on a local disk</description>
 
+  <properties>
+    <test.locale>${test.persian}</test.locale>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.multipaxos</groupId>

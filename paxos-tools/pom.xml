@@ -16,6 +16,7 @@
   <properties>
     <!-- Users download the archive; no program depends on this artifact. -->
     <maven.deploy.skip>true</maven.deploy.skip>
+    <test.locale>${test.persian}</test.locale>
   </properties>
 
   <dependencies>
@@ -204,7 +205,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <argLine>@{argLine} -XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
+          <argLine>@{argLine} -XX:+UseSerialGC -XX:TieredStopAtLevel=1 ${test.locale}</argLine>
         </configuration>
         <executions>
           <execution>

@@ -1,6 +1,7 @@
 package dev.multipaxos.operator;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,6 +22,8 @@ import dev.multipaxos.operator.restore.RestoredMembership;
 import dev.multipaxos.runtime.peer.BootstrapCheck;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URI;
+import java.net.URLEncoder;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,6 +32,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
@@ -78,6 +82,30 @@ class BackupFilesTest {
         }
         Files.write(file, Arrays.copyOf(whole, whole.length + 1));
         assertRefused(file);
+    }
+
+    /** The URI gives the file a UTF-8 name, whatever the charset of this process is. */
+    private static void renameToPersian(Path file, String kind, long slot) throws IOException {
+        String name = String.format(Locale.forLanguageTag("fa-IR"), "%s-%019d.paxos", kind, slot);
+        Files.move(file, Path.of(URI.create(file.getParent().toUri() + URLEncoder.encode(name, UTF_8))));
+    }
+
+    @Test
+    void files_with_the_digits_of_a_locale_are_ordered_by_their_slots() throws IOException {
+        samples(false).all();
+        BackupDirectory directory = new BackupDirectory(backupPath);
+        renameToPersian(directory.backup(10), "backup", 10);
+        renameToPersian(directory.log(11), "log", 11);
+        renameToPersian(samples(false).log(21, 22), "log", 21);
+        samples(false).log(21, 30);
+
+        assertThat(directory.backups()).map(BackupDirectory::slotOf).containsExactly(10L, 20L);
+        assertThat(directory.lastSlot()).isEqualTo(30);
+        assertThat(directory.hasBackup(10)).isTrue();
+        assertThat(directory.hasBackup(11)).isFalse();
+        assertThat(BackupReport.verify(backupPath, null).restorable()).containsExactly(new Slots(10, 30));
+        assertThat(Restoration.ofBackup(backupPath, 15).slot()).isEqualTo(15);
+        assertThat(Restoration.ofBackup(backupPath).slot()).isEqualTo(30);
     }
 
     private static void assertRefused(Path file) throws IOException {

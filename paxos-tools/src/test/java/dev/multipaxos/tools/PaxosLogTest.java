@@ -7,6 +7,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Value;
+import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.storage.disk.FileSystemDisk;
@@ -19,6 +20,7 @@ import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.wire.stored.PeerStorageRecord;
 import dev.multipaxos.wire.stored.RecordCodec;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -115,6 +117,27 @@ class PaxosLogTest {
 
     private List<Path> files() throws IOException {
         return Directories.list(directory);
+    }
+
+    /** The locale {@code C} limits the JVM's file names to ASCII. The URI gives the file a UTF-8 name in any locale. */
+    @Test
+    void a_snapshot_with_persian_digits_is_verified_in_place_by_a_process_with_ascii_file_names() throws IOException {
+        Path snapshot = files().stream()
+                .filter(file -> file.toString().endsWith(".snap"))
+                .findFirst()
+                .orElseThrow();
+        String persian = snapshot.toUri().toString().replace("snapshot-1-2-", "snapshot-%DB%B1-%DB%B2-");
+        Files.move(snapshot, Path.of(URI.create(persian)));
+        List<Path> before = files();
+
+        Launcher.Result result = Launcher.java(PaxosLog.class)
+                .options(Launcher.SHORT_RUN)
+                .environment(all -> all.put("LC_ALL", "C"))
+                .arguments("verify", directory.toString())
+                .run();
+
+        assertThat(result.assertCode(0)).contains("intact", "1 snapshots");
+        assertThat(files()).isEqualTo(before);
     }
 
     private List<Path> segments() throws IOException {

@@ -19,7 +19,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Appends parts (runs of consecutive slots) to the log files of a {@link BackupDirectory}. Owned by one thread. */
@@ -80,11 +79,11 @@ public final class LogFileWriter implements Closeable {
      * Checks whether the newest backup, or a log file that follows it, has been deleted. The current state cannot be
      * restored without all of these files, so the caller must then take a new backup.
      */
-    boolean reportDeletedFile(BackupHeader newest, FollowListener listener) {
+    boolean reportDeletedFile(BackupHeader newest, FollowListener listener) throws IOException {
         written.removeIf(path -> BackupDirectory.slotOf(path) <= newest.slot());
-        Optional<Path> missing = Stream.concat(Stream.of(directory.backup(newest.slot())), written.stream())
-                .filter(Files::notExists)
-                .findFirst();
+        Optional<Path> missing = directory.hasBackup(newest.slot())
+                ? written.stream().filter(Files::notExists).findFirst()
+                : Optional.of(directory.backup(newest.slot()));
         missing.ifPresent(
                 path -> listener.event("WARNING: " + path + " has disappeared, so a new backup will be taken"));
         return missing.isPresent();

@@ -1,10 +1,12 @@
 package dev.multipaxos.operator.format;
 
 import dev.multipaxos.operator.BackupKeys;
+import dev.multipaxos.util.FileNames;
 import dev.multipaxos.wire.stored.BackupHeader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
@@ -14,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * A directory that holds backups, and log files with the slots between the backups. In {@code backup-SLOT.paxos}, SLOT
  * is the last slot of the backup. In {@code log-SLOT.paxos}, SLOT is the first slot of the file. {@code PROGRESS}
  * contains a {@link BackupProgress}. Log files may overlap, and after a crash a log file may end in the middle of a
- * part.
+ * part. An early version wrote SLOT with the digits of the default locale.
  */
 public record BackupDirectory(Path place) {
     private static final String EXTENSION = ".paxos";
@@ -37,8 +39,18 @@ public record BackupDirectory(Path place) {
 
     /** {@return the slot in a file's name, or 0 if the name has none} This works even if the file is corrupt. */
     public static long slotOf(Path file) {
-        String name = String.valueOf(file.getFileName());
+        String name = nameOf(file);
         return name.matches("(backup|log)-[0-8][0-9]{18}\\.paxos") ? Long.parseLong(name.replaceAll("\\D", "")) : 0;
+    }
+
+    private static String nameOf(Path file) {
+        return FileNames.withAsciiDigits(FileNames.of(file));
+    }
+
+    /** {@return whether the backup of a slot exists, with any digits in its name} */
+    public boolean hasBackup(long slot) throws IOException {
+        return !Files.notExists(backup(slot))
+                || (Files.isDirectory(place) && backups().stream().anyMatch(file -> slotOf(file) == slot));
     }
 
     /** {@return the backups, in ascending order of slots} */
@@ -51,14 +63,17 @@ public record BackupDirectory(Path place) {
         return files("log-");
     }
 
-    /** {@return the files with this prefix and the backup file extension, sorted by name} */
+    /**
+     * {@return the files with this prefix and the backup file extension, sorted by name} If two names differ only in
+     * the script of their digits, the ASCII name comes last, because that file is newer.
+     */
     public List<Path> files(String prefix) throws IOException {
         try (Stream<Path> all = Files.list(place)) {
             return all.filter(file -> {
                         String name = file.getFileName().toString();
                         return name.startsWith(prefix) && name.endsWith(EXTENSION);
                     })
-                    .sorted()
+                    .sorted(Comparator.comparing(BackupDirectory::nameOf).thenComparing(Comparator.reverseOrder()))
                     .toList();
         }
     }

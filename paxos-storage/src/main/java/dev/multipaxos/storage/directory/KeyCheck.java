@@ -20,7 +20,7 @@ import org.slf4j.Logger;
  * Checks at startup, before any file is modified, that the encryption key of every file is available. Without this
  * check, a missing or wrong key could later be mistaken for corruption, and the node would try to repair the file.
  */
-final class KeyCheck {
+public final class KeyCheck {
     private static final Logger LOG = OneLineLog.of(KeyCheck.class);
 
     private final Disk disk;
@@ -54,7 +54,7 @@ final class KeyCheck {
         }
         for (String name : others) {
             SnapshotName snapshot = SnapshotName.parse(name);
-            if (snapshot != null) {
+            if (snapshot != null && !ignores(disk, keys, snapshot, cluster)) {
                 check(snapshot, cluster);
             }
         }
@@ -65,6 +65,21 @@ final class KeyCheck {
                     keys.newFiles(),
                     needed.isEmpty() ? "no key" : "the keys " + needed);
         }
+    }
+
+    /**
+     * {@return whether a snapshot has local digits in its name, and the keys do not fit it} The version that wrote such
+     * a file did not find it after a restart. It could therefore finish a key rotation without that file, and then run
+     * without the old key. The file must not prevent a start.
+     */
+    public static boolean ignores(Disk disk, Keyring keys, SnapshotName snapshot, long cluster)
+            throws StorageException {
+        SnapshotLayout layout = snapshot.hasLocalDigits() ? SnapshotLayout.ofHeader(disk, snapshot, cluster) : null;
+        if (layout == null) {
+            return false;
+        }
+        Encryption how = layout.encryption();
+        return how == null ? keys.isRequired() : !keys.has(how);
     }
 
     private void check(SnapshotName snapshot, long cluster) throws StorageException {

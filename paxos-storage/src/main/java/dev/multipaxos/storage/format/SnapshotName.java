@@ -1,6 +1,7 @@
 package dev.multipaxos.storage.format;
 
 import dev.multipaxos.storage.io.RedundantFile;
+import java.util.HexFormat;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -13,8 +14,14 @@ import org.jspecify.annotations.Nullable;
  * @param slot the last slot that the snapshot covers
  * @param id a random number, so that no two files have the same name or checksums
  * @param kind the verification state
+ * @param zero the digit zero of the script in which the group and the slot are written. Earlier versions used the
+ *     digits of the default locale. Such a file keeps its name until its kind changes. All new names are ASCII
  */
-public record SnapshotName(int group, long slot, long id, Kind kind) {
+public record SnapshotName(int group, long slot, long id, Kind kind, char zero) {
+
+    public SnapshotName(int group, long slot, long id, Kind kind) {
+        this(group, slot, id, kind, '0');
+    }
 
     /**
      * The verification state of a snapshot. If a library version knows only the kind {@code COUNTS}, it ignores
@@ -41,7 +48,7 @@ public record SnapshotName(int group, long slot, long id, Kind kind) {
     }
 
     private static final String SUFFIX = ".snap";
-    private static final Pattern NAME = Pattern.compile("snapshot-([0-9]{1,10})-([0-9]{1,19})-([0-9a-f]{16})"
+    private static final Pattern NAME = Pattern.compile("snapshot-(\\p{Nd}{1,10})-(\\p{Nd}{1,19})-([0-9a-f]{16})"
             + Pattern.quote(SUFFIX) + "(|\\.trial|\\.dismissed|\\.failed)");
 
     /** {@return the parsed name, or null if it is not a snapshot's name} */
@@ -51,11 +58,13 @@ public record SnapshotName(int group, long slot, long id, Kind kind) {
             return null;
         }
         try {
+            char digit = parts.group(1).charAt(0);
             SnapshotName parsed = new SnapshotName(
                     Integer.parseInt(parts.group(1)),
                     Long.parseLong(parts.group(2)),
                     Long.parseUnsignedLong(parts.group(3), 16),
-                    kind(parts.group(4)));
+                    kind(parts.group(4)),
+                    (char) (digit - Character.digit(digit, 10)));
             return parsed.file().equals(name) ? parsed : null;
         } catch (NumberFormatException e) {
             return null; // The number is too large for a group or a slot.
@@ -77,18 +86,32 @@ public record SnapshotName(int group, long slot, long id, Kind kind) {
                 && parse(name.substring(0, name.length() - RedundantFile.TEMPORARY.length())) != null;
     }
 
-    /** {@return the name of the same snapshot with another kind} */
+    /** {@return the ASCII name of the same snapshot with the given kind} */
     public SnapshotName as(Kind other) {
         return new SnapshotName(group, slot, id, other);
     }
 
     public String file() {
-        return String.format("snapshot-%d-%d-%016x" + SUFFIX, group, slot, id) + kind.suffix;
+        return "snapshot-" + digits(group) + "-" + digits(slot) + "-"
+                + HexFormat.of().toHexDigits(id) + SUFFIX + kind.suffix;
+    }
+
+    private String digits(long number) {
+        char[] digits = Long.toString(number).toCharArray();
+        for (int i = 0; i < digits.length; i++) {
+            digits[i] = (char) (digits[i] - '0' + zero);
+        }
+        return new String(digits);
+    }
+
+    /** {@return whether an earlier version wrote this name with digits that it could not parse} */
+    public boolean hasLocalDigits() {
+        return zero != '0';
     }
 
     /**
      * {@return the temporary name that the file has while it is being written or removed} This name does not depend on
-     * the kind.
+     * the kind or the digits.
      */
     public String unfinishedFile() {
         return as(Kind.COUNTS).file() + RedundantFile.TEMPORARY;

@@ -7,6 +7,7 @@ import dev.multipaxos.spi.StorageException.Code;
 import dev.multipaxos.storage.crypto.Encryption;
 import dev.multipaxos.storage.crypto.Keyring;
 import dev.multipaxos.storage.directory.BackgroundDeleter;
+import dev.multipaxos.storage.directory.KeyCheck;
 import dev.multipaxos.storage.directory.StorageDirectory;
 import dev.multipaxos.storage.disk.Disk;
 import dev.multipaxos.storage.disk.DiskFile;
@@ -57,7 +58,7 @@ public final class FileSnapshots implements SnapshotStore {
 
     /** A snapshot file in the directory. Guarded by the lock of the enclosing {@code FileSnapshots}. */
     static final class Stored {
-        volatile SnapshotName name; // Only the kind changes.
+        volatile SnapshotName name; // Only the kind and the digits change.
         private @Nullable Id id; // Set once the header and the trailer have been read.
         private long fileBytes; // The size of the file when the id was set.
         private boolean isReported; // Whether the watcher knows that the snapshot is lost.
@@ -106,7 +107,12 @@ public final class FileSnapshots implements SnapshotStore {
         Map<String, List<SnapshotName>> copies = new LinkedHashMap<>();
         for (String file : disk.list()) {
             SnapshotName name = SnapshotName.parse(file);
-            if (name != null) {
+            if (name != null && KeyCheck.ignores(disk, keys, name, cluster)) {
+                LOG.warn(
+                        "{}: is ignored, because it is not encrypted with any key of this storage. An earlier version"
+                                + " overlooked it in a key rotation. Delete it once this member is healthy",
+                        disk.describe(file));
+            } else if (name != null) {
                 copies.computeIfAbsent(name.unfinishedFile(), same -> new ArrayList<>())
                         .add(name);
             } else if (SnapshotName.isUnfinished(file)) {

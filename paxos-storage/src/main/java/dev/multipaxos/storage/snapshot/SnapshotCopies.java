@@ -26,11 +26,12 @@ final class SnapshotCopies {
      * Keeps an intact copy under the name whose kind comes first: verified, unverified, or discarded. If no copy can be
      * read completely, all of them are kept.
      *
-     * @param names the files of one snapshot, which differ only in their kind
+     * @param names the files of one snapshot, which differ only in their kind or their digits
      * @return the remaining files
      */
     static List<SnapshotName> merge(Disk disk, long cluster, List<SnapshotName> names) throws IOException {
-        SnapshotName kept = Collections.min(names, Comparator.comparing(SnapshotName::kind));
+        SnapshotName kept =
+                Collections.min(names, Comparator.comparing(SnapshotName::kind).thenComparing(SnapshotName::zero));
         for (SnapshotName intact : names) {
             if (names.size() > 1 && isIntact(disk, cluster, intact)) {
                 if (!intact.equals(kept)) {
