@@ -85,9 +85,9 @@ class BackupFilesTest {
     }
 
     /** The URI gives the file a UTF-8 name, whatever the charset of this process is. */
-    private static void renameToPersian(Path file, String kind, long slot) throws IOException {
+    private void renameToPersian(Path file, String kind, long slot) throws IOException {
         String name = String.format(Locale.forLanguageTag("fa-IR"), "%s-%019d.paxos", kind, slot);
-        Files.move(file, Path.of(URI.create(file.getParent().toUri() + URLEncoder.encode(name, UTF_8))));
+        Files.move(file, Path.of(URI.create(backupPath.toUri() + URLEncoder.encode(name, UTF_8))));
     }
 
     @Test
