@@ -39,6 +39,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Calendar;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 import java.util.TimeZone;
 import java.util.UUID;
@@ -191,6 +192,25 @@ class JdbcCompatibilityTest {
             Timestamp midnight = Timestamp.valueOf("2024-02-03 00:00:00");
             assertThat(select(actual, "?", s -> s.setTimestamp(1, midnight), row -> row.getTimestamp(1)))
                     .isEqualTo(midnight);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"de-DE, 03-Oktober-2024", "th-TH, 03-ตุลาคม-2024"})
+    void text_dates_are_written_in_english_and_also_read_in_the_default_language(String locale, String local)
+            throws Exception {
+        Timestamp midnight = Timestamp.valueOf("2024-10-03 00:00:00");
+        Locale before = Locale.getDefault();
+        Locale.setDefault(Locale.forLanguageTag(locale));
+        try (Connection actual = cluster.connect(Route.LEADER, "dateClass=text&dateStringFormat=dd-MMMM-yyyy")) {
+            assertThat(select(actual, "?", s -> s.setTimestamp(1, midnight), row -> row.getString(1)))
+                    .isEqualTo("03-October-2024");
+            for (String text : List.of("03-October-2024", local)) {
+                assertThat(select(actual, "?", s -> s.setString(1, text), row -> row.getTimestamp(1)))
+                        .isEqualTo(midnight);
+            }
+        } finally {
+            Locale.setDefault(before);
         }
     }
 

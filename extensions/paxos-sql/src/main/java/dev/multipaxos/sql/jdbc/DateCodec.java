@@ -46,6 +46,9 @@ final class DateCodec {
             .appendPattern("[ ][XXXXX][XXXX][X]['['VV']']")
             .toFormatter(Locale.ROOT);
 
+    /** The language of a pattern's months and days. The root locale has no full names for them. */
+    private static final Locale LOCALE = Locale.US;
+
     private final DateClass storage;
     private final long millisPerUnit;
     private final String pattern;
@@ -54,7 +57,7 @@ final class DateCodec {
     DateCodec(DateClass storage, DatePrecision precision, String pattern) {
         this.storage = storage;
         this.millisPerUnit = precision == DatePrecision.SECONDS ? 1_000 : 1;
-        this.pattern = FastDateFormat.getInstance(pattern).getPattern();
+        this.pattern = FastDateFormat.getInstance(pattern, zone(null), LOCALE).getPattern();
     }
 
     Cell toCell(java.util.@Nullable Date date, @Nullable Calendar calendar) {
@@ -66,7 +69,8 @@ final class DateCodec {
             case INTEGER -> Cells.of(millis / millisPerUnit);
             case REAL -> Cells.of(millis / MILLIS_PER_DAY + JULIAN_DAY_OF_EPOCH);
             case TEXT ->
-                Cells.of(FastDateFormat.getInstance(pattern, zone(calendar)).format(millis));
+                Cells.of(FastDateFormat.getInstance(pattern, zone(calendar), LOCALE)
+                        .format(millis));
         };
     }
 
@@ -110,6 +114,7 @@ final class DateCodec {
      * {@return the local date and time; null for NULL and empty text} They are taken from the text as written if
      * possible, and otherwise computed in the default zone.
      */
+    @SuppressWarnings("PlatformDefault") // JDBC specifies the default time zone.
     @Nullable
     LocalDateTime toLocal(Cell cell) throws SQLException {
         TemporalAccessor iso = parseIso(cell);
@@ -129,7 +134,9 @@ final class DateCodec {
             return zoned(iso, zone);
         }
         Timestamp timestamp = toTimestamp(cell, null);
-        return timestamp == null ? null : timestamp.toInstant().atZone(ZoneId.systemDefault());
+        return timestamp == null
+                ? null
+                : timestamp.toInstant().atZone(zone(null).toZoneId());
     }
 
     private static boolean isAbsent(Cell cell) {
@@ -139,7 +146,7 @@ final class DateCodec {
     /** {@return the fields of ISO text; null for other values, and for text that matches a custom pattern} */
     private @Nullable TemporalAccessor parseIso(Cell cell) throws SQLException {
         boolean isCustom = !pattern.equals(SQLiteConfig.DEFAULT_DATE_STRING_FORMAT);
-        if (!cell.hasText() || (isCustom && parsePattern(cell, TimeZone.getDefault()) != null)) {
+        if (!cell.hasText() || (isCustom && parsePattern(cell, zone(null)) != null)) {
             return null;
         }
         checkDateExists(cell);
@@ -167,8 +174,22 @@ final class DateCodec {
     }
 
     private @Nullable Timestamp parsePattern(Cell cell, TimeZone zone) {
+        Timestamp parsed = parsePattern(cell, zone, LOCALE);
+        return parsed != null ? parsed : parsePattern(cell, zone, localLanguage());
+    }
+
+    /** {@return the default locale, with the Gregorian calendar, in which all text is written} */
+    @SuppressWarnings("PlatformDefault") // Earlier versions and sqlite-jdbc write the names of months in this language.
+    private static Locale localLanguage() {
+        return new Locale.Builder()
+                .setLanguageTag(Locale.getDefault().toLanguageTag())
+                .setUnicodeLocaleKeyword("ca", "gregory")
+                .build();
+    }
+
+    private @Nullable Timestamp parsePattern(Cell cell, TimeZone zone, Locale locale) {
         try {
-            return new Timestamp(FastDateFormat.getInstance(pattern, zone)
+            return new Timestamp(FastDateFormat.getInstance(pattern, zone, locale)
                     .parse(cell.getText())
                     .getTime());
         } catch (ParseException | NumberFormatException e) {
@@ -188,7 +209,7 @@ final class DateCodec {
 
     /** Uses the calendar of {@link Timestamp}, which differs from that of {@code java.time} for historical dates. */
     private static Timestamp inZone(LocalDateTime time, TimeZone zone) {
-        Calendar calendar = new GregorianCalendar(zone);
+        Calendar calendar = new GregorianCalendar(zone, LOCALE);
         calendar.clear();
         calendar.set(
                 time.getYear(),
@@ -202,6 +223,7 @@ final class DateCodec {
         return timestamp;
     }
 
+    @SuppressWarnings("PlatformDefault") // JDBC specifies the default time zone for a call without a calendar.
     private static TimeZone zone(@Nullable Calendar calendar) {
         return calendar == null ? TimeZone.getDefault() : calendar.getTimeZone();
     }
