@@ -1,6 +1,7 @@
 package peerbench;
 
 import java.util.Arrays;
+import java.util.Locale;
 
 /** Tracks, for each group, how many commands were acknowledged and how many more may have been executed. */
 final class Ledger {
@@ -29,8 +30,13 @@ final class Ledger {
         for (int group = 0; group < acknowledged.length; group++) {
             long surplus = executed[group] - acknowledged[group];
             if (surplus < 0 || surplus > doubtful[group]) {
-                throw new IllegalStateException("group %d has %d commands, but %d were acknowledged and %d are in doubt"
-                        .formatted(group, executed[group], acknowledged[group], doubtful[group]));
+                throw new IllegalStateException(String.format(
+                        Locale.ROOT,
+                        "group %d has %d commands, but %d were acknowledged and %d are in doubt",
+                        group,
+                        executed[group],
+                        acknowledged[group],
+                        doubtful[group]));
             }
         }
     }

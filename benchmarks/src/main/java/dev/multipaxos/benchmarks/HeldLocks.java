@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -131,8 +132,13 @@ public final class HeldLocks implements NodeMeter {
         long nanos = System.nanoTime() - startNanos;
         long notHeld = count - acquired.stream().filter(FencedLock::isHeld).count();
         System.out.printf(
+                Locale.ROOT,
                 "| %,d | %,d | %,.0f | %.2f | %,.0f |%n",
-                count, notHeld, renewals * 1e9 / nanos, cpuNanos / nanos, cpuNanos / 1e3 / renewals);
+                count,
+                notHeld,
+                renewals * 1e9 / nanos,
+                cpuNanos / nanos,
+                cpuNanos / 1e3 / renewals);
         return notHeld == 0;
     }
 

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -65,6 +66,7 @@ public final class IdleCosts {
             long clientBefore = wakeUps(client);
             Thread.sleep(seconds * 1_000L);
             System.out.printf(
+                    Locale.ROOT,
                     "%d members: %.0f wake-ups/s each, %d packets/s together;"
                             + " a client with one watch: %.1f wake-ups/s%n",
                     count,

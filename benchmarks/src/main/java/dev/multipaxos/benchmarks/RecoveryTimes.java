@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
@@ -213,6 +214,6 @@ public final class RecoveryTimes {
         if (found.get(0) != expected) {
             throw new IllegalStateException("the member has " + found.get(0) + " commands instead of " + expected);
         }
-        System.out.printf("| %s | %,d | %,d | %,d |%n", row.title, commands, millis, found.get(1));
+        System.out.printf(Locale.ROOT, "| %s | %,d | %,d | %,d |%n", row.title, commands, millis, found.get(1));
     }
 }

@@ -92,7 +92,12 @@ public final class StartTimes {
 
     private static String medianAndRange(List<Long> nanos) {
         List<Long> millis = nanos.stream().map(one -> one / 1_000_000).sorted().toList();
-        return "%,d (%,d–%,d)".formatted(millis.get(millis.size() / 2), millis.get(0), millis.get(millis.size() - 1));
+        return String.format(
+                Locale.ROOT,
+                "%,d (%,d–%,d)",
+                millis.get(millis.size() / 2),
+                millis.get(0),
+                millis.get(millis.size() - 1));
     }
 
     private Times measure() throws IOException {

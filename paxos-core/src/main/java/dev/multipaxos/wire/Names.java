@@ -1,6 +1,7 @@
 package dev.multipaxos.wire;
 
 import dev.multipaxos.bytes.Bytes;
+import java.util.Locale;
 import java.util.Objects;
 
 /** The rule for the names of groups and group types. */
@@ -26,9 +27,12 @@ public final class Names {
                     || Character.getType(letter) == Character.SURROGATE
                     || (isAtEnd && Character.isSpaceChar(letter))) {
                 throw new IllegalArgumentException(String.format(
+                        Locale.ROOT,
                         "the name of a %s has U+%04X after \"%s\": it must not contain control characters,"
                                 + " byte-order marks or unpaired surrogates, or start or end with a space",
-                        of, letter, name.substring(0, at)));
+                        of,
+                        letter,
+                        name.substring(0, at)));
             }
         }
         return name;

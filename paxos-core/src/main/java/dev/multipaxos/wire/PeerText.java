@@ -1,5 +1,7 @@
 package dev.multipaxos.wire;
 
+import java.util.Locale;
+
 /** Makes text from peers and clients safe for logs, exceptions and terminals. Stateless and thread-safe. */
 public final class PeerText {
 
@@ -35,7 +37,7 @@ public final class PeerText {
                 quoted.append('\\').appendCodePoint(character);
             } else if (isUnprintable(character)) {
                 for (char unit : Character.toChars(character)) {
-                    quoted.append(String.format("\\u%04x", (int) unit));
+                    quoted.append(String.format(Locale.ROOT, "\\u%04x", (int) unit));
                 }
             } else {
                 quoted.appendCodePoint(character);

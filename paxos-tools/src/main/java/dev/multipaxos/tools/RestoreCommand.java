@@ -175,6 +175,7 @@ final class RestoreCommand implements Callable<Integer> {
     }
 
     /** {@return the parsed time} The time zone, the seconds and the time of day are optional. */
+    @SuppressWarnings("PlatformDefault") // An operator who types no zone means the time of this machine.
     static Instant instant(String typed) {
         String text = typed.strip().toUpperCase(Locale.ROOT).replaceFirst("\\s+", "T");
         ZoneId here = ZoneId.systemDefault();

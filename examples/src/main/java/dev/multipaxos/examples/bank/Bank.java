@@ -127,10 +127,10 @@ public final class Bank implements Callable<Integer> {
                 if (second == KILLED_AFTER) {
                     killed = leader();
                     killed.kill();
-                    out.printf("       killed the leader, member %d%n", members.indexOf(killed) + 1);
+                    out.printf(Locale.ROOT, "       killed the leader, member %d%n", members.indexOf(killed) + 1);
                 } else if (second == STARTED_AFTER && killed != null) {
                     killed.start();
-                    out.printf("       restarted member %d%n", members.indexOf(killed) + 1);
+                    out.printf(Locale.ROOT, "       restarted member %d%n", members.indexOf(killed) + 1);
                 }
             }
             tellers.stop();

@@ -10,6 +10,7 @@ import dev.multipaxos.transport.netty.PaxosClient;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
@@ -43,6 +44,7 @@ final class MembersCommands implements Callable<Integer> {
             MemberList list = connection.await(client.listMembers());
             for (int member : list.members()) {
                 out.printf(
+                        Locale.ROOT,
                         "%d  %s%s%n",
                         member,
                         list.addresses().getOrDefault(member, "address not known"),

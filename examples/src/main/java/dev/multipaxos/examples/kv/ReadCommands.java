@@ -3,6 +3,7 @@ package dev.multipaxos.examples.kv;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -203,6 +204,7 @@ final class ReadCommands {
                     }
                     KvAnswer.Member member = status.member();
                     out.printf(
+                            Locale.ROOT,
                             "%s  server %d  %s  slot %d  revision %d  %d keys  content %016x%n",
                             server,
                             member.node(),

@@ -1,5 +1,6 @@
 package dev.multipaxos.live;
 
+import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -52,7 +53,8 @@ final class Json {
                     || Character.isSurrogate(c)
                     || c == 0x2028
                     || c == 0x2029) {
-                out.append(String.format("\\u%04x", (int) c)); // UTF-8 cannot encode an unpaired surrogate.
+                out.append(
+                        String.format(Locale.ROOT, "\\u%04x", (int) c)); // UTF-8 cannot encode an unpaired surrogate.
             } else {
                 out.append(c);
             }

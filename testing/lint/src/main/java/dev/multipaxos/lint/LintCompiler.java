@@ -31,6 +31,15 @@ public final class LintCompiler extends JavacCompiler {
             "-Xep:NullAway:ERROR",
             "-XepOpt:NullAway:OnlyNullMarked=true");
 
+    /** Nothing that the main code stores, sends or parses may depend on the default locale, charset or time zone. */
+    private static final List<String> MAIN_OPTIONS = List.of(
+            "-Xep:DefaultCharset:ERROR",
+            "-Xep:DefaultLocale:ERROR",
+            "-Xep:JavaTimeDefaultTimeZone:ERROR",
+            "-Xep:StringCaseLocaleUsage:ERROR");
+
+    private static final List<String> TEST_OPTIONS = List.of("-Xep:PlatformDefault:OFF");
+
     @Override
     public String getCompilerId() {
         return "lint";
@@ -41,6 +50,8 @@ public final class LintCompiler extends JavacCompiler {
         configuration.setShowWarnings(true);
         configuration.setFailOnWarning(true);
         OPTIONS.forEach(option -> configuration.addCompilerCustomArgument(option, null));
+        boolean isTest = configuration.getOutputLocation().endsWith("test-classes");
+        (isTest ? TEST_OPTIONS : MAIN_OPTIONS).forEach(option -> configuration.addCompilerCustomArgument(option, null));
         return super.performCompile(configuration);
     }
 
@@ -49,8 +60,9 @@ public final class LintCompiler extends JavacCompiler {
         return new JavaxToolsCompiler() {
             @Override
             protected JavaCompiler newJavaCompiler() {
-                return new ErrorProneJavaCompiler(
-                        BuiltInCheckerSuppliers.defaultChecks().plus(pluginChecks()));
+                return new ErrorProneJavaCompiler(BuiltInCheckerSuppliers.defaultChecks()
+                        .plus(pluginChecks())
+                        .plus(ScannerSupplier.fromBugCheckerClasses(PlatformDefault.class)));
             }
         };
     }

@@ -12,6 +12,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 
 /**
@@ -98,7 +99,7 @@ final class TextWorkload implements Workload {
         for (int i = 0; i < texts.size(); i++) {
             String text = texts.get(i);
             if (!text.isBlank() && text.length() <= KvStateMachine.VALUE_CHARS_MAX) {
-                lines.add(new Line(String.format("%s:%06d", shortName, i + 1), text));
+                lines.add(new Line(String.format(Locale.ROOT, "%s:%06d", shortName, i + 1), text));
             }
         }
     }
@@ -126,7 +127,8 @@ final class TextWorkload implements Workload {
         int group = index / APPEND_EVERY;
         if (index % APPEND_EVERY == APPEND_EVERY - 1) {
             return new KvCommand.Append(
-                    String.format("list/%06d", group / APPENDS_PER_KEY), String.format("w%08d ", index));
+                    String.format(Locale.ROOT, "list/%06d", group / APPENDS_PER_KEY),
+                    String.format(Locale.ROOT, "w%08d ", index));
         }
         int put = group * (APPEND_EVERY - 1) + index % APPEND_EVERY;
         Line line = lines.get(put % lines.size());

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -197,7 +198,10 @@ final class CounterExample<S extends @Nullable Object, C, R extends @Nullable Ob
                 .append(Table.of(table, pictured));
         if (!shown.isEmpty()) {
             message.append(String.format(
-                            "Others (%d%s):%n", others.size(), others.size() == shown.size() ? "" : ", the latest"))
+                            Locale.ROOT,
+                            "Others (%d%s):%n",
+                            others.size(),
+                            others.size() == shown.size() ? "" : ", the latest"))
                     .append(Table.of(shown, pictured));
         }
         if (!phantoms.isEmpty()) {

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 
 /** Writes the report for a violation. The report consists of a Markdown page and a diagram of the message exchange. */
 final class FailureReport {
@@ -47,7 +48,9 @@ final class FailureReport {
     private String page(String name, Trace trace) {
         List<String> lines = trace.lines();
         List<String> listed = lines.subList(Math.max(0, lines.size() - STEPS_LISTED), lines.size());
-        return """
+        return String.format(
+                Locale.ROOT,
+                """
                 # Seed %1$d: %2$s
 
                 %3$s
@@ -79,20 +82,20 @@ final class FailureReport {
                 ```
                 %13$s
                 ```
-                """.formatted(
-                        found.seed(),
-                        smallest.check(),
-                        paragraph(smallest.what()),
-                        found.reproduction(),
-                        found.event(),
-                        found.reproduction().command(),
-                        smallest.reproduction(),
-                        smallest.event(),
-                        smallest.reproduction().command(),
-                        paragraph(smallest.scene().drew()),
-                        name,
-                        listed.size(),
-                        String.join("\n", listed));
+                """,
+                found.seed(),
+                smallest.check(),
+                paragraph(smallest.what()),
+                found.reproduction(),
+                found.event(),
+                found.reproduction().command(),
+                smallest.reproduction(),
+                smallest.event(),
+                smallest.reproduction().command(),
+                paragraph(smallest.scene().drew()),
+                name,
+                listed.size(),
+                String.join("\n", listed));
     }
 
     /** Wraps text in a code block, so that it is not interpreted as Markdown. */

@@ -17,6 +17,7 @@ import dev.multipaxos.wire.peer.PeerCodec;
 import dev.multipaxos.wire.peer.PeerFrames;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -68,7 +69,7 @@ final class HostInvariantChecker {
     @SuppressWarnings("AnnotateFormatMethod") // The FormatMethod annotation is not on the class path.
     void check(boolean holds, String format, Object... arguments) {
         if (!holds) {
-            cluster.found(new AssertionError(String.format(format, arguments)));
+            cluster.found(new AssertionError(String.format(Locale.ROOT, format, arguments)));
         }
     }
 

@@ -4,6 +4,7 @@ import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.core.Value;
+import java.util.Locale;
 import java.util.StringJoiner;
 
 /**
@@ -110,6 +111,8 @@ final class MessageText {
     }
 
     static String value(Value value) {
-        return value instanceof Value.Batch ? String.format("v%04x", (value.hashCode() * 0x9E3779B9) >>> 16) : "no-op";
+        return value instanceof Value.Batch
+                ? String.format(Locale.ROOT, "v%04x", (value.hashCode() * 0x9E3779B9) >>> 16)
+                : "no-op";
     }
 }

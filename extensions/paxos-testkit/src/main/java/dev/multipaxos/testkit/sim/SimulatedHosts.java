@@ -24,6 +24,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -394,6 +395,7 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
         for (H host : up()) {
             HostStatus status = host.runtime().status();
             text.append(String.format(
+                    Locale.ROOT,
                     "host %d of %s, reachable hosts %s, %d pending calls, catalog %s%n",
                     host.id,
                     status.hosts(),
@@ -423,6 +425,7 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
                                 : ", " + machine.count + " of "
                                         + machine.checker().history().size() + " entries");
         return String.format(
+                Locale.ROOT,
                 "  %s #%d %s %s %s, leader %d: %s%n",
                 entry.name(),
                 entry.id(),

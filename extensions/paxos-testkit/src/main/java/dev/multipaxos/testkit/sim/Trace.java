@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.Consumer;
 
 /** The last steps of a run, and the state that each node was in before those steps. Not thread-safe. */
@@ -84,6 +85,6 @@ final class Trace {
     }
 
     static String line(Step step) {
-        return String.format("%7d %9d µs  %s", step.event(), step.micros(), step.line());
+        return String.format(Locale.ROOT, "%7d %9d µs  %s", step.event(), step.micros(), step.line());
     }
 }

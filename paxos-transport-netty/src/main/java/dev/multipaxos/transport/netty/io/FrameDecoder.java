@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import java.util.List;
+import java.util.Locale;
 import java.util.zip.CRC32C;
 
 /**
@@ -110,9 +111,12 @@ public final class FrameDecoder extends ByteToMessageDecoder {
         int actual = (int) crc.getValue();
         if (actual != expected) {
             throw broken(String.format(
+                    Locale.ROOT,
                     "sent a frame of %d bytes with checksum %08x, but the computed checksum is %08x:"
                             + " corrupted in transit",
-                    body.length, expected, actual));
+                    body.length,
+                    expected,
+                    actual));
         }
         isTimed = false;
         out.add(new Frame(kind, Bytes.wrap(body)));

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -112,7 +113,11 @@ final class SnapshotLatency implements Callable<Integer> {
                         measure(client, () -> hasLogged(cluster, FETCHING), Integer.MAX_VALUE));
                 long begun = System.nanoTime();
                 report(out, "fetching a snapshot", measure(client, () -> isInstalled(cluster), Integer.MAX_VALUE));
-                out.printf("%d MiB were sent and installed in %.1f s%n", stateMib, (System.nanoTime() - begun) / 1e9);
+                out.printf(
+                        Locale.ROOT,
+                        "%d MiB were sent and installed in %.1f s%n",
+                        stateMib,
+                        (System.nanoTime() - begun) / 1e9);
             }
         }
         return 0;
@@ -176,6 +181,7 @@ final class SnapshotLatency implements Callable<Integer> {
 
     private static void report(PrintWriter out, String what, Histogram histogram) {
         out.printf(
+                Locale.ROOT,
                 "%-24s: %6d writes, p50 %.2f ms, p99 %.2f ms, p99.9 %.2f ms, max %.2f ms%n",
                 what,
                 histogram.getTotalCount(),

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
@@ -124,6 +125,7 @@ public final class FlippedBit {
                 throw new IllegalStateException("the flipped bit was not detected");
             }
             System.out.printf(
+                    Locale.ROOT,
                     "after %d ms: %s%n",
                     Duration.between(flipped, Instant.now()).toMillis(),
                     stopped.join().getMessage());

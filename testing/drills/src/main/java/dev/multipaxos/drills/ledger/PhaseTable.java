@@ -28,7 +28,9 @@ final class PhaseTable {
         long nowNanos = System.nanoTime();
         Tally now = tally.get();
         long transfers = now.count(Step.ACKNOWLEDGED);
-        rows.add(ROW.formatted(
+        rows.add(String.format(
+                Locale.ROOT,
+                ROW,
                 phase,
                 String.format(Locale.ROOT, "%.1f", (nowNanos - startNanos) / 1e9),
                 cell(transfers - earlierTransfers, ""),
@@ -43,7 +45,8 @@ final class PhaseTable {
     }
 
     void print(PrintWriter out) {
-        out.println(ROW.formatted("phase", "seconds", "transfers", "longest transfer", "longest batch"));
+        out.println(
+                String.format(Locale.ROOT, ROW, "phase", "seconds", "transfers", "longest transfer", "longest batch"));
         rows.forEach(out::println);
     }
 }
