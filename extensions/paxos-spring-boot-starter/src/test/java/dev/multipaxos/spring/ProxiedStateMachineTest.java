@@ -29,6 +29,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.aopalliance.intercept.MethodInterceptor;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -101,6 +102,7 @@ class ProxiedStateMachineTest {
 
     /** Its {@code apply} has the erased signature, so there is no bridge method that a proxy could forward. */
     static class Register<T> implements StateMachine<T, T> {
+        @Nullable
         T value;
 
         @Override
