@@ -64,6 +64,8 @@ module dev.multipaxos {
             dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.locks to
             dev.multipaxos.locks;
+    exports dev.multipaxos.runtime.leadership to
+            dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.loop to
             dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.monitoring to
