@@ -191,7 +191,7 @@ public final class JournalWriter {
         appended++;
         unsynced = true;
         if (needsPromise) {
-            restate(journalMetadata.promise());
+            restate(new Record.Promised(journalMetadata.promised()));
         }
     }
 
