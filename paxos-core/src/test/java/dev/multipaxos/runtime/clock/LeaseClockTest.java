@@ -38,6 +38,18 @@ class LeaseClockTest {
     }
 
     @Test
+    void a_changed_lease_limit_is_recorded_again() {
+        LeaseClock clock = new LeaseClock(STILL, 0, 0);
+        assertThat(clock.toNote(0)).isNull();
+        clock.mayGrant(400);
+        assertThat(clock.toNote(1)).isEqualTo(new LeaseLimit(400));
+        clock.mayGrant(400);
+        assertThat(clock.toNote(2)).as("the limit is the same").isNull();
+        clock.mayGrant(900);
+        assertThat(clock.toNote(3)).isEqualTo(new LeaseLimit(900));
+    }
+
+    @Test
     void a_shorter_or_zero_lease_limit_is_recorded_only_after_the_longer_leases_have_expired() {
         LeaseClock shorter = new LeaseClock(STILL, 100, 400);
         assertThat(shorter.awaited()).isEqualTo(400);

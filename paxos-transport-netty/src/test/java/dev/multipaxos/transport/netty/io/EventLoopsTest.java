@@ -8,6 +8,7 @@ import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.SimpleChannelInboundHandler;
 import java.io.ByteArrayOutputStream;
@@ -111,6 +112,29 @@ class EventLoopsTest {
         }
 
         assertThat(Arrays.mismatch(received.toByteArray(), sent)).isEqualTo(-1);
+    }
+
+    /** Netty enables the option by default on most platforms, so this also passes if the library does not set it. */
+    @Test
+    void both_ends_of_a_connection_have_tcp_nodelay() {
+        CompletableFuture<Channel> accepted = new CompletableFuture<>();
+        try (EventLoops loops = new EventLoops(1, false, false, "no-delay", Level.DEBUG)) {
+            Channel listener = loops.server(new ChannelInboundHandlerAdapter() {
+                        @Override
+                        public void channelActive(ChannelHandlerContext context) {
+                            accepted.complete(context.channel());
+                        }
+                    })
+                    .bind(InetAddress.getLoopbackAddress(), 0)
+                    .syncUninterruptibly()
+                    .channel();
+            Channel dialled =
+                    connect(loops, loops.next(), listener.localAddress()).join();
+
+            assertThat(dialled.config().getOption(ChannelOption.TCP_NODELAY)).isTrue();
+            assertThat(accepted.join().config().getOption(ChannelOption.TCP_NODELAY))
+                    .isTrue();
+        }
     }
 
     private static CompletableFuture<Channel> connect(EventLoops loops, EventLoop loop, SocketAddress address) {
