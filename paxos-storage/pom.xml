@@ -13,6 +13,11 @@
   <name>Multipaxos :: Storage</name>
   <description>The journal and the snapshots of a Multipaxos node, on a local disk</description>
 
+  <properties>
+    <!-- RealFsyncTest uses Flight Recorder, which the module does not require. -->
+    <test.reads>--add-modules jdk.jfr --add-reads dev.multipaxos.storage=jdk.jfr</test.reads>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.multipaxos</groupId>
@@ -43,4 +48,21 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <useModulePath>false</useModulePath>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

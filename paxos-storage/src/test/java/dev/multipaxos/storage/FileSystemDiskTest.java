@@ -32,8 +32,8 @@ class FileSystemDiskTest {
     Path temp;
 
     /**
-     * Detects an fsync by the exception that it throws on an interrupted thread. A test has no other way to observe an
-     * fsync.
+     * Detects an fsync by the exception that it throws on an interrupted thread. Other calls of a channel throw it too,
+     * so {@code RealFsyncTest} checks the fsync itself.
      */
     private static void assertFsyncs(ThrowingCallable call) {
         Thread.currentThread().interrupt();

@@ -8,15 +8,14 @@ import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
 import java.io.SyncFailedException;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,7 +73,7 @@ public final class DatabaseFiles {
         if (parent != null && !Files.isDirectory(path)) {
             createDurably(parent);
             OwnerOnly.createDirectories(path);
-            syncDirectory(parent);
+            sync(parent);
             crashPoints.reached("a new directory is forced");
         }
     }
@@ -306,7 +305,7 @@ public final class DatabaseFiles {
 
     /** Does the part of {@link #become} whose failure leaves the current database in place. */
     public void prepare(Path file) throws IOException {
-        syncDirectory(directory);
+        sync(directory);
         crashPoints.reached("the new file is forced");
         Path next = directory.resolve(NEXT);
         Files.deleteIfExists(next);
@@ -320,7 +319,7 @@ public final class DatabaseFiles {
         isSwitching = true;
         Files.move(directory.resolve(NEXT), directory.resolve(CURRENT), StandardCopyOption.ATOMIC_MOVE);
         crashPoints.reached("the new file counts");
-        syncDirectory(directory);
+        sync(directory);
     }
 
     /** Removes the superseded files. Called once no new connection will open them. */
@@ -329,30 +328,19 @@ public final class DatabaseFiles {
     }
 
     /**
-     * Syncs a file. Only a failure of fsync itself is a {@link SyncFailedException}. On macOS, the JDK uses {@code
-     * F_FULLFSYNC}. The call releases this process's locks on the file, so two connections must not share it.
+     * Syncs a file or a directory. A failure to open it is not a {@link SyncFailedException}. On macOS, the JDK uses
+     * {@code F_FULLFSYNC}. The call releases this process's locks on the file, so two connections must not share it.
      */
-    public static void sync(Path file) throws IOException {
-        sync(file, StandardOpenOption.WRITE);
-    }
-
-    private static void sync(Path path, StandardOpenOption mode) throws IOException {
-        try (FileChannel channel = FileChannel.open(path, mode)) {
-            try {
-                channel.force(true);
-            } catch (IOException e) {
-                SyncFailedException failure = new SyncFailedException("fsync of " + path + " failed (" + e + ")");
-                failure.initCause(e);
-                throw failure;
-            }
+    public static void sync(Path path) throws IOException {
+        try {
+            Directories.sync(path);
+        } catch (FileSystemException e) {
+            throw e; // Only opening throws this type. No write was lost, so the caller may try again.
+        } catch (IOException e) {
+            SyncFailedException failure = new SyncFailedException("fsync of " + path + " failed (" + e + ")");
+            failure.initCause(e);
+            throw failure;
         }
-    }
-
-    static void syncDirectory(@Nullable Path directory) throws IOException {
-        if (directory == null || System.getProperty("os.name", "").startsWith("Windows")) {
-            return; // Windows cannot open directories, and syncs their entries itself.
-        }
-        sync(directory, StandardOpenOption.READ);
     }
 
     /**

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.SyncFailedException;
 import java.nio.file.Path;
+import java.util.Objects;
 
 /**
  * Accesses SQLite's write-ahead log (WAL) of a database file directly. That is safe because SQLite holds no lock on the
@@ -32,7 +33,7 @@ public final class WalFile {
      */
     static void sync(Path database) throws IOException {
         DatabaseFiles.sync(of(database));
-        DatabaseFiles.syncDirectory(database.toAbsolutePath().getParent());
+        DatabaseFiles.sync(Objects.requireNonNull(database.toAbsolutePath().getParent()));
     }
 
     /**
