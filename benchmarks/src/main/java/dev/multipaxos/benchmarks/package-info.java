@@ -1,4 +1,4 @@
-/** Programs that measure recovery, starts, held locks and idle members. This module is not published. */
+/** Programs that measure recovery, starts, held locks, idle members and encryption. This module is not published. */
 @NullMarked
 package dev.multipaxos.benchmarks;
 

@@ -456,7 +456,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void the_build_is_reproducible() throws IOException {
+    void the_root_pom_fixes_the_timestamp_of_the_jars() throws IOException {
         assertThat(Files.readString(ROOT.resolve("pom.xml")))
                 .as("without a fixed time, two builds of one commit make different jars")
                 .containsPattern("<project\\.build\\.outputTimestamp>[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:]{8}Z<");

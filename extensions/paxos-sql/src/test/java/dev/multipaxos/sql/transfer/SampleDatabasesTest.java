@@ -9,18 +9,17 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Loads the public sample databases Chinook and Sakila. They are not part of the project, so this test is skipped
- * unless they are in {@code shared/data/sqlite-samples} beside the checkout, or {@code -Dsqlite.samples=DIRECTORY} is
- * set.
+ * unless {@code -Dsqlite.samples=DIRECTORY} is set.
  */
+@EnabledIfSystemProperty(named = "sqlite.samples", matches = ".+", disabledReason = "set -Dsqlite.samples=DIRECTORY")
 class SampleDatabasesTest {
-    private static final Path SAMPLES =
-            Path.of(System.getProperty("sqlite.samples", "../../../shared/data/sqlite-samples"));
 
     /** Compares plain SQLite with the database of every member, and with an export. */
     @ParameterizedTest
@@ -33,8 +32,8 @@ class SampleDatabasesTest {
     })
     void a_sample_script_gives_the_same_database_as_in_plain_sqlite(
             String name, String table, int rows, @TempDir Path directory) throws Exception {
-        Path script = SAMPLES.resolve(name);
-        assumeTrue(Files.exists(script), script + " is missing: set -Dsqlite.samples=DIRECTORY");
+        Path script = Path.of(System.getProperty("sqlite.samples"), name);
+        assumeTrue(Files.exists(script), script + " is missing");
         Map<String, List<String>> expected = PlainSqlite.content(PlainSqlite.create(
                 directory.resolve("plain"), Files.readString(script).replace("\r\n", "\n")));
         assertThat(expected.get(table)).hasSize(rows);

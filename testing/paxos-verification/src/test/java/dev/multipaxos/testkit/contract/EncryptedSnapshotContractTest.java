@@ -2,13 +2,13 @@ package dev.multipaxos.testkit.contract;
 
 import dev.multipaxos.storage.FileStorage;
 import java.nio.file.Path;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Runs the snapshot contract (the test suite that every snapshot store must pass) on an encrypted {@code FileStorage}.
- * This test runs only nightly, because {@code EncryptionTest} covers most of the same behavior.
+ * This test is in the extended tier, because {@code EncryptionTest} covers most of the same behavior.
  */
-@EnabledIfSystemProperty(named = "storage.enumeration", matches = "full")
+@Tag("extended")
 class EncryptedSnapshotContractTest extends FileSnapshotContractTest {
 
     @Override

@@ -6,14 +6,14 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the storage contract (the test suite that every storage must pass) on an encrypted {@code FileStorage}. This
- * test runs only nightly, because {@code EncryptionTest} covers most of the same behavior.
+ * test is in the extended tier, because {@code EncryptionTest} covers most of the same behavior.
  */
-@EnabledIfSystemProperty(named = "storage.enumeration", matches = "full")
+@Tag("extended")
 class EncryptedStorageContractTest extends DurableStorageContract {
 
     @SuppressWarnings("NullAway.Init") // set by JUnit
