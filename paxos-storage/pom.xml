@@ -15,6 +15,8 @@
 
   <properties>
     <test.locale>${test.persian}</test.locale>
+    <!-- RealFsyncTest uses Flight Recorder, which the module does not require. -->
+    <test.reads>--add-modules jdk.jfr --add-reads dev.multipaxos.storage=jdk.jfr</test.reads>
   </properties>
 
   <dependencies>
@@ -47,4 +49,21 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <useModulePath>false</useModulePath>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>
