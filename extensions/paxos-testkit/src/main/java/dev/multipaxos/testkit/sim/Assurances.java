@@ -6,6 +6,7 @@ import dev.multipaxos.runtime.status.Verdict;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -62,19 +63,23 @@ final class Assurances {
 
     /** A problem may return for a new cause, because the keep-alives of sessions fill a tiny journal again. */
     private boolean problemsEnd() {
-        Set<String> lasting = problemsWithoutCause();
+        Map<Integer, Long> snapshots =
+                cluster.running().stream().collect(Collectors.toMap(member -> member, cluster::snapshotSlot));
+        Set<String> lasting = problemsWithoutCause(snapshots);
         return within(REPAIR, () -> {
-            lasting.retainAll(problemsWithoutCause());
+            lasting.retainAll(problemsWithoutCause(snapshots));
             return lasting.isEmpty()
                     && cluster.running().stream()
                             .allMatch(member -> cluster.health(member).isReady());
         });
     }
 
-    private Set<String> problemsWithoutCause() {
+    private Set<String> problemsWithoutCause(Map<Integer, Long> snapshotsBefore) {
         return cluster.running().stream()
                 .flatMap(member -> cluster.health(member).problems().stream()
                         .filter(problem -> !hasCause(member, problem.reason()))
+                        .filter(problem -> !Exemptions.outgrowsItsSnapshots(
+                                cluster, member, problem.reason(), snapshotsBefore.getOrDefault(member, 0L)))
                         .map(problem -> problem.reason() + " at " + member))
                 .collect(Collectors.toCollection(HashSet::new));
     }

@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit.sim;
 
+import dev.multipaxos.NodeHealth.Reason;
 import dev.multipaxos.PaxosException;
 
 /**
@@ -20,6 +21,13 @@ final class Exemptions {
      */
     static boolean mayFillLog(LastingFaults faults) {
         return faults.hasHungStateMachine();
+    }
+
+    /** A witness gets a snapshot every two seconds at most, in which keep-alives can fill a tiny journal many times. */
+    static boolean outgrowsItsSnapshots(FrozenCluster cluster, int member, Reason problem, long snapshotSlotBefore) {
+        return problem == Reason.JOURNAL_UNTRIMMED
+                && cluster.isWitness(member)
+                && cluster.snapshotSlot(member) > snapshotSlotBefore;
     }
 
     /** A member does not know of corrupt bytes until it reads them, which may be at its next start. */

@@ -57,6 +57,10 @@ interface FrozenCluster {
 
     /** {@return whether a store of the member holds slots that it has not made durable} */
     boolean hasUnflushedStore(int member);
+
+    /** {@return the slot of the snapshot of a node, or of a host's catalog} */
+    long snapshotSlot(int member);
+
     /** {@return whether the other members can replace all data of this one} */
     boolean mayLoseData(int member);
 }

@@ -119,6 +119,18 @@ record FrozenHosts(SimulatedHosts<?> simulation, HostSwarm swarm) implements Fro
     }
 
     @Override
+    public long snapshotSlot(int member) {
+        return simulation
+                .host(member)
+                .runtime()
+                .catalogNode()
+                .assembly()
+                .snapshots()
+                .view()
+                .slot();
+    }
+
+    @Override
     public boolean mayLoseData(int member) {
         return swarm.losesData() && member == swarm.lossyHost();
     }

@@ -119,6 +119,11 @@ record FrozenNodes(NodeSimulation simulation, Swarm swarm, InvariantChecker chec
     }
 
     @Override
+    public long snapshotSlot(int member) {
+        return simulation.node(member).group().assembly().snapshots().view().slot();
+    }
+
+    @Override
     public boolean mayLoseData(int member) {
         return !swarm.drew(Fault.NEW_MEMBERS)
                 && simulation.nodes().stream().allMatch(SimulatedNode::isConfirmed)

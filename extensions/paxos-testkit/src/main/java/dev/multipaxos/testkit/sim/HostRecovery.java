@@ -4,6 +4,7 @@ import dev.multipaxos.GroupStatus;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.Timing;
 import dev.multipaxos.core.Parameters;
+import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.HostedGroup;
 import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.wire.catalog.GroupEntry;
@@ -23,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Ends the faults of simulated hosts, and checks that all groups recover. */
 final class HostRecovery {
@@ -37,6 +39,9 @@ final class HostRecovery {
 
     /** The simulated threads need much less than one heartbeat interval to serve this many groups. */
     private static final int GROUPS_PER_HEARTBEAT = 100;
+
+    /** How often the logs that are kept for transfers may change in a healed cluster without calls. */
+    private static final int KEPT_LOG_CHANGES_MAX = 200;
 
     private static final String FILLER = "(filler)";
     private static final int HEALED_ELECTIONS = 4;
@@ -384,18 +389,33 @@ final class HostRecovery {
     }
 
     /**
-     * {@return whether a snapshot transfer prevents the deletion of old segments} For half a minute, the sender of a
-     * snapshot keeps the log entries that follow that snapshot. Journal compaction normally copies these entries to new
-     * segments. Compaction leaves the entries in the old segments if they belong to the catalog, or if the disk has
-     * corruption.
+     * {@return the first slots of the logs that snapshot transfers keep in old segments} For half a minute, the sender
+     * of a snapshot keeps the log entries that follow that snapshot. Journal compaction normally copies these entries
+     * to new segments. Compaction leaves the entries in the old segments if they belong to the catalog, or if the disk
+     * has corruption.
      */
-    private static boolean keepsLogInPlace(SimulatedHost host) {
-        return host.runtime().catalogNode().assembly().transfers().lowestNeeded(0) != Long.MAX_VALUE
-                || (host.disk.isDamaged()
-                        && host.runtime().groups().stream()
-                                .map(HostedGroup::running)
-                                .anyMatch(open -> open != null
-                                        && open.node().assembly().transfers().lowestNeeded(0) != Long.MAX_VALUE));
+    private static Stream<Long> logsKeptInPlace(SimulatedHost host) {
+        Stream<GroupRuntime<?, ?>> groups = host.runtime().groups().stream()
+                .map(HostedGroup::running)
+                .filter(open -> open != null && host.disk.isDamaged())
+                .map(open -> open.node());
+        return Stream.concat(Stream.of(host.runtime().catalogNode()), groups)
+                .map(node -> node.assembly().transfers().lowestNeeded(0))
+                .filter(slot -> slot != Long.MAX_VALUE);
+    }
+
+    /** Keep-alives can make a witness fetch another snapshot at any time, and the half minute then begins again. */
+    private void awaitNoLogKeptInPlace(List<? extends SimulatedHost> hosts) {
+        Supplier<List<Long>> kept =
+                () -> hosts.stream().flatMap(HostRecovery::logsKeptInPlace).toList();
+        for (int changes = 0; !kept.get().isEmpty(); changes++) {
+            Checks.check(changes < KEPT_LOG_CHANGES_MAX, () -> "liveness: the transfers do not end\n" + world);
+            List<Long> before = kept.get();
+            world.await(
+                    "no log is kept for a transfer",
+                    elections(HEALED_ELECTIONS).plus(onSlowestClock(SimulatedHosts.TIMEOUT)),
+                    () -> !kept.get().equals(before));
+        }
     }
 
     /**
@@ -410,11 +430,7 @@ final class HostRecovery {
                 .orElseThrow();
         world.awaitSuccess(first.calls().create(world.fillerType(first), FILLER, hosts.size()));
 
-        // The new group may make a witness compact its journal, so the half minute may not have begun yet.
-        world.await(
-                "no log is kept for a transfer",
-                elections(HEALED_ELECTIONS).plus(onSlowestClock(SimulatedHosts.TIMEOUT)),
-                () -> hosts.stream().noneMatch(HostRecovery::keepsLogInPlace));
+        awaitNoLogKeptInPlace(hosts);
         Map<SimulatedHost, List<String>> old = new LinkedHashMap<>();
         hosts.forEach(host -> old.put(host, host.segments()));
         long copied = 0;

@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit.sim;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.NodeHealth;
@@ -121,7 +122,7 @@ class HostReadinessTest {
     private List<Integer> startWithSpareHosts() {
         world.bootstrap(5);
         world.create(Ledger.Kind.SMALL, GROUP);
-        return world.catalog().group(GROUP).hosts();
+        return requireNonNull(world.catalog().group(GROUP)).hosts();
     }
 
     /** Drops the group's frames until the host knows no leader, and then waits for a new one. */
