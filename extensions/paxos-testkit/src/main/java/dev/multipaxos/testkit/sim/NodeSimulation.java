@@ -390,10 +390,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
                 healed,
                 () -> repairs.areDone(now(), repairedBy));
         await(
-                healed.stream()
-                        .mapToLong(node -> node.clock().micros(TRANSFER_PAUSE_MAX.toNanos()))
-                        .max()
-                        .orElse(0),
+                onSlowestClock(TRANSFER_PAUSE_MAX, healed),
                 "liveness: the pause between transfers of the leadership ends",
                 healed,
                 () -> isWanted(leader(healed), healed) || healed.stream().noneMatch(SimulatedNode::pausesTransfers));
@@ -441,8 +438,12 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
 
     private void await(long bound, String what, List<SimulatedNode> healed, BooleanSupplier reached) {
         long start = now();
+        SessionModel sessions = invariantChecker.sessions();
+        long waitsBefore = sessions.waitsForRoom();
+        long evictionMicros = onSlowestClock(Duration.ofMillis(sessions.silentMillis()), healed);
         while (!reached.getAsBoolean()) {
-            long late = now() - start - bound;
+            // The results of a crashed caller fill the session table until that caller counts as silent.
+            long late = now() - start - bound - (sessions.waitsForRoom() > waitsBefore ? evictionMicros : 0);
             if (late > 0 && healed.stream().noneMatch(node -> late <= node.shortcutPauseMicros(start))) {
                 String state = healed.toString();
                 throw new AssertionError(
@@ -450,6 +451,14 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
             }
             step();
         }
+    }
+
+    /** {@return the simulated microseconds in which the slowest clock advances by the given time} */
+    private static long onSlowestClock(Duration time, List<SimulatedNode> healed) {
+        return healed.stream()
+                .mapToLong(node -> node.clock().micros(time.toNanos()))
+                .max()
+                .orElse(0);
     }
 
     private static @Nullable SimulatedNode leader(List<SimulatedNode> healed) {
@@ -486,6 +495,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
     private void checkNoLeaks(List<SimulatedNode> healed) {
         for (SimulatedNode node : healed) {
             LeakCheck leakCheck = new LeakCheck();
+            long witnessSlots = snapshotSlotsOfWitnesses(healed);
             long pause = Swarm.TICK_MICROS;
             for (long end = now() + QUIET_MICROS; now() < end && !leakCheck.areNone(); pause += pause / 4) {
                 long until = now() + random.nextLong(pause);
@@ -501,12 +511,24 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
                     // A witness fetches a snapshot every 2 s, in which keep-alives can fill a tiny journal many times.
                     leakCheck.exempt("runtime.monitoring.HealthLog.reported");
                 }
+                if (node.isLeader() && snapshotSlotsOfWitnesses(healed) > witnessSlots) {
+                    // The next transfer may begin before the leader has closed the snapshot of the last one.
+                    leakCheck.exempt("storage.snapshot.FileSnapshots.readers");
+                }
                 if (health.has(NodeHealth.Reason.UNSAFE_ZONES)) {
                     leakCheck.exempt("runtime.monitoring.HealthLog.warnedOf");
                 }
             }
             check(leakCheck.areNone(), () -> "no leaks: " + node + " has fields that are " + leakCheck);
         }
+    }
+
+    /** {@return a sum that grows whenever a witness has fetched a snapshot} */
+    private long snapshotSlotsOfWitnesses(List<SimulatedNode> healed) {
+        return healed.stream()
+                .filter(node -> swarm.isWitness(node.id()))
+                .mapToLong(node -> node.group().assembly().snapshots().view().slot())
+                .sum();
     }
 
     private void checkEqualStates(List<SimulatedNode> healed) {

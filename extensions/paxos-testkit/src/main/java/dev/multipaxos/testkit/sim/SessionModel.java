@@ -151,6 +151,7 @@ final class SessionModel {
     private boolean ordered;
     // Whether the log has reached the feature level at which a full session table defers commands.
     private boolean defers;
+    private long waitsForRoom;
 
     SessionModel(SessionRules rules) {
         this.rules = rules;
@@ -334,7 +335,7 @@ final class SessionModel {
 
     private boolean makeRoom(Page page, Session session, long sequence) {
         List<Long> silent = sessions.entrySet().stream()
-                .filter(each -> logTimeMillis - each.getValue().usedAtMillis > rules.timeoutMillis() / 6)
+                .filter(each -> logTimeMillis - each.getValue().usedAtMillis > silentMillis())
                 .filter(each -> !each.getValue().executed.isEmpty())
                 .sorted(Comparator.comparingLong(each -> -each.getValue().resultBytes()))
                 .map(Map.Entry::getKey)
@@ -363,7 +364,10 @@ final class SessionModel {
                     ? new Due(command, Status.REFUSED, Bytes.utf8("a leader has refused an earlier copy of it"))
                     : new Due(command, first);
         }
-        if ((ordered && awaitsPredecessor(session, sequence)) || (defers && !makeRoom(page, session, sequence))) {
+        if (ordered && awaitsPredecessor(session, sequence)) {
+            return new Due(command, Status.UNKNOWN, Bytes.EMPTY);
+        } else if (defers && !makeRoom(page, session, sequence)) {
+            waitsForRoom++;
             return new Due(command, Status.UNKNOWN, Bytes.EMPTY);
         }
         check(
@@ -373,6 +377,16 @@ final class SessionModel {
         Due due = new Due(command, Status.OK, null);
         session.executed.put(sequence, due);
         return due;
+    }
+
+    /** {@return how often a full table has deferred a command} */
+    long waitsForRoom() {
+        return waitsForRoom;
+    }
+
+    /** {@return for how long a session must be silent before a full table evicts it} */
+    long silentMillis() {
+        return rules.timeoutMillis() / 6;
     }
 
     /**
