@@ -34,6 +34,7 @@ import dev.multipaxos.wire.peer.HelloCodec;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -358,12 +359,14 @@ class ClientServiceTest {
             long session = client.open();
             Command nonsense = new Command(Command.Kind.APPLY, session, 2, 1, Bytes.utf8("no"));
             client.submit(add(session, 1, 5), nonsense, add(session, 3, 7));
-            List<Result> results = client.receiveResults(3);
-            Result refused = results.get(0);
+            List<Result> results = client.receiveResults(3).stream() // The first result may overtake the refusal.
+                    .sorted(Comparator.comparingLong(Result::sequence))
+                    .toList();
+            Result refused = results.get(1);
             assertThat(refused.sequence()).isEqualTo(2);
             assertThat(refused.status()).isEqualTo(Status.REFUSED);
             assertThat(refused.payload().toUtf8()).contains("2 bytes cannot be decoded");
-            assertThat(results.subList(1, 3)).containsExactly(ok(session, 1, 5), ok(session, 3, 12));
+            assertThat(results).containsExactly(ok(session, 1, 5), refused, ok(session, 3, 12));
             assertThat(cluster.node(cluster.awaitLeader()).propose(1L).join()).isEqualTo(13);
         }
     }
