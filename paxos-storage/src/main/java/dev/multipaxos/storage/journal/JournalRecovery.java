@@ -392,7 +392,8 @@ public final class JournalRecovery {
     private void noteDamaged(SegmentScan scan, long from, long end) {
         damaged = true;
         LOG.warn(
-                "{}: offset {}: the durable data from here to offset {} is missing, damaged or unreadable",
+                "{}: offset {}: the durable data from here to offset {} is damaged or cannot be read,"
+                        + " or the file is missing",
                 scan.path(),
                 from,
                 end);
