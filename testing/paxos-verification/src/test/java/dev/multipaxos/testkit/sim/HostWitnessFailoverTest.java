@@ -6,6 +6,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -50,13 +52,22 @@ class HostWitnessFailoverTest {
         }
     }
 
-    /**
-     * The lagging host has missed the move of a replica to the witness. The leader's replica is then lost, or replaced
-     * with an empty one. In the second case, all hosts of the members that the lagging host knows are still reachable.
-     */
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void a_host_that_missed_the_addition_of_a_witness_can_still_become_leader(boolean isLeaderRebuilt) {
+    /** The lagging host has missed the move of a replica to the witness, and the leader is then killed. */
+    @Test
+    void a_host_that_missed_the_addition_of_a_witness_can_still_become_leader() {
+        leadsAfterMissingTheWitness(world -> world.host(LEADER).kill());
+    }
+
+    /** The hosts of all members that the lagging host knows stay reachable, but they no longer run those members. */
+    @Test
+    void such_a_host_also_becomes_leader_if_the_leaders_replica_is_replaced_with_an_empty_one() {
+        leadsAfterMissingTheWitness(world -> {
+            CompletableFuture<?> unused = world.host(LEADER).calls().move("a", LEADER, LEADER);
+            world.await("the replica is deleted", world.elections(8), () -> world.leader("a") == 0);
+        });
+    }
+
+    private static void leadsAfterMissingTheWitness(Consumer<SteppedHosts> loseLeader) {
         SteppedHosts world = new SteppedHosts(1);
         world.witnesses.add(WITNESS);
         world.bootstrap(4);
@@ -69,12 +80,7 @@ class HostWitnessFailoverTest {
         long count = world.await(world.propose(LEADER, "a"));
         world.pass(world.elections(6));
 
-        if (isLeaderRebuilt) {
-            CompletableFuture<?> unused = world.host(LEADER).calls().move("a", LEADER, LEADER);
-            world.await("the replica is deleted", world.elections(8), () -> world.leader("a") == 0);
-        } else {
-            world.host(LEADER).kill();
-        }
+        loseLeader.accept(world);
         world.network.filter = (from, to, frame) -> true;
 
         world.await("the lagging host leads", world.elections(20), () -> world.leader("a") == LAGGING);
