@@ -27,8 +27,8 @@ import org.slf4j.Logger;
  *   <li>waits until these keep-alives are chosen, because otherwise a later batch could be chosen without them.
  * </ol>
  *
- * <p>This class adds only ordinary keep-alives to the log, and every version of the library executes them in the same
- * way. Owned by the event loop.
+ * <p>This class adds only ordinary keep-alives and empty batches to the log, and every version of the library executes
+ * them in the same way. Owned by the event loop.
  */
 public final class SessionGrace {
     private static final Logger LOG = NodeLog.of(SessionGrace.class);
@@ -44,6 +44,9 @@ public final class SessionGrace {
      * batch. Each round renews all sessions and advances log time by up to one session timeout.
      */
     private static final int ROUNDS_MAX = 240;
+
+    /** How long a leader waits for the list of sessions before it lets the other members get ahead. */
+    private static final long TABLE_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final long NONE = Long.MIN_VALUE;
 
@@ -65,12 +68,14 @@ public final class SessionGrace {
     /** A request for the sessions. Its result is valid only while no further slot is chosen. */
     private static final class Request {
         final long chosenUpTo;
+        final long sinceNanos;
 
         @Nullable
         List<Long> ids;
 
-        Request(long chosenUpTo) {
+        Request(long chosenUpTo, long sinceNanos) {
             this.chosenUpTo = chosenUpTo;
+            this.sinceNanos = sinceNanos;
         }
     }
 
@@ -100,6 +105,7 @@ public final class SessionGrace {
     private boolean pending; // an outage has occurred, and the sessions have not been renewed yet
     private long outageEndNanos;
     private @Nullable Request request;
+    private boolean hasProposedEmptyBatch; // since commands were last proposed
     private @Nullable Rounds rounds;
     private long renewedMillis = NONE; // the timestamp of the last renewal; reset when commands are proposed again
     private long toleranceMillis = LogClock.NEAR_MILLIS;
@@ -185,6 +191,7 @@ public final class SessionGrace {
     private void resume() {
         pending = false;
         request = null;
+        hasProposedEmptyBatch = false;
         renewedMillis = NONE;
         toleranceMillis = LogClock.NEAR_MILLIS;
     }
@@ -198,7 +205,7 @@ public final class SessionGrace {
         if (!isCaughtUp(replica)) {
             return;
         }
-        List<Long> ids = table.oldestUseMillis() == Long.MAX_VALUE ? List.of() : renewable(replica.chosenUpTo());
+        List<Long> ids = table.oldestUseMillis() == Long.MAX_VALUE ? List.of() : renewable(driver, nowNanos);
         if (ids == null) {
             return;
         }
@@ -235,13 +242,19 @@ public final class SessionGrace {
     }
 
     /** {@return the sessions to renew; null until they are known} */
-    private @Nullable List<Long> renewable(long chosenUpTo) {
+    private @Nullable List<Long> renewable(Driver driver, long nowNanos) {
+        long chosenUpTo = driver.replica().chosenUpTo();
         Request current = request;
         if (current == null || current.chosenUpTo != chosenUpTo) {
-            Request fresh = new Request(chosenUpTo);
+            Request fresh = new Request(chosenUpTo, nowNanos);
             request = fresh;
             table.requestRenewable(ids -> fresh.ids = ids);
             return fresh.ids;
+        }
+        if (current.ids == null && nowNanos - current.sinceNanos >= TABLE_WAIT_NANOS && !hasProposedEmptyBatch) {
+            // A query may hang on the apply thread. The leader hands over only to a member that has applied more.
+            hasProposedEmptyBatch = true;
+            driver.handle(new Input.Propose(new Value.Batch(heldStampMillis(), Commands.encode(List.of()))));
         }
         return current.ids;
     }

@@ -236,6 +236,32 @@ class SessionGraceTest {
         assertSessionsLastExactlyOneTimeout(IDS_PER_BATCH);
     }
 
+    /** A second batch could outdate each list of sessions before a busy apply thread has delivered it. */
+    @Test
+    void a_leader_that_waits_for_the_apply_thread_proposes_one_empty_batch_for_each_outage() {
+        open(IDS_PER_BATCH);
+        for (int outage = 0; outage < 2; outage++) {
+            restartAfter(HOUR);
+            long slot = driver.replica().slotIn();
+            long logTime = sessions.logTimeMillis();
+            batcher.add(SESSIONLESS, null);
+            turn();
+            millis += 999;
+            turn();
+            assertThat(driver.replica().slotIn()).isEqualTo(slot);
+
+            pass(1_000);
+            sync();
+            apply();
+            assertThat(log.get(log.size() - 1)).isEqualTo(new Value.Batch(logTime, Commands.encode(List.of())));
+            pass(3_000);
+            assertThat(driver.replica().slotIn()).isEqualTo(slot + 1);
+
+            settle();
+            assertThat(sessions.count()).isEqualTo(IDS_PER_BATCH);
+        }
+    }
+
     /**
      * A round renews every session once. After each round, log time is allowed to advance, but by less than one session
      * timeout.
