@@ -714,7 +714,6 @@
               <configuration>
                 <systemPropertyVariables>
                   <random.seeds>20000</random.seeds>
-                  <simulation.seeds>2000</simulation.seeds>
                   <network.seeds>100</network.seeds>
                   <sql.seeds>100</sql.seeds>
                   <membership.seeds>500</membership.seeds>
