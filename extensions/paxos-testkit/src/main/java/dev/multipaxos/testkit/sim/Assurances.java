@@ -16,7 +16,8 @@ import java.util.stream.Collectors;
 
 /**
  * Checks what the library says about itself. Each check asks the library, and then does what a user would do with the
- * answer. The checks run in the frozen phase, in which {@link LastingFaults} stay in place and no other fault occurs.
+ * answer. Two checks look the other way, and demand "ready" and "safe to stop" where those are true. The checks run
+ * in the frozen phase, in which {@link LastingFaults} stay in place and no other fault occurs, and after the healing.
  */
 final class Assurances {
     /** The time within which health is true, according to the guide. */
@@ -42,23 +43,69 @@ final class Assurances {
 
     /** Runs the frozen phase. The healing must follow. */
     void checkFrozen(FreezePlan plan) {
-        faults.begin(plan.strikes());
+        reached(HealthCheck.FROZEN_PHASES);
+        faults.begin(plan);
         hasTrickle = plan.hasTrickle();
         trickle(random.split());
         settle();
         hasTrickle = false;
         if (faults.areNone()) {
+            reached(HealthCheck.PASSING_PROBLEMS);
             check(problemsEnd(), () -> "passing problems: a problem does not end by itself");
         }
+        checkNoFalseUnready();
         checkReady();
         checkSafeToStop();
         checkTolerance();
         faults.end();
     }
 
-    /** Checks that the members of a healed cluster are ready, and name no fault that has gone. */
+    /** Checks that the members of a healed cluster are ready, name no fault that has gone, and may be stopped. */
     void checkHealed() {
+        reached(HealthCheck.HEALED_HEALTH);
         check(problemsEnd(), () -> "healed health: a problem outlasts its cause");
+        checkNoFalseUnsafe();
+    }
+
+    private void checkNoFalseUnready() {
+        if (!dueToBeReady().isEmpty()) {
+            reached(HealthCheck.FALSE_UNREADY);
+            check(
+                    within(REPAIR, () -> dueToBeReady().stream().allMatch(this::isReady)),
+                    () -> "false unready: the members " + dueToBeReady()
+                            + " are healthy and in a connected quorum, but not all are ready");
+        }
+    }
+
+    private List<Integer> dueToBeReady() {
+        return faults.ableToServe().stream()
+                .filter(member -> cluster.isMember(member) && !Exemptions.mayLackLeader(cluster, member))
+                .filter(member -> cluster.isSettled())
+                .toList();
+    }
+
+    private void checkNoFalseUnsafe() {
+        if (!spareMembers().isEmpty()) {
+            reached(HealthCheck.FALSE_UNSAFE);
+            check(
+                    within(REPAIR, () -> spareMembers().stream().allMatch(cluster.stopSafety()::isSafeToStop)),
+                    () -> "false unsafe: a healed cluster can spare any one of the members " + spareMembers()
+                            + ", but it is " + cluster.stopSafety());
+        }
+    }
+
+    /** {@return the members without which the other running members still form the quorums} */
+    private List<Integer> spareMembers() {
+        return cluster.running().stream()
+                .filter(member -> cluster.isMember(member) && cluster.isSettled())
+                .filter(member -> cluster.formQuorums(cluster.running().stream()
+                        .filter(other -> !other.equals(member))
+                        .collect(Collectors.toSet())))
+                .toList();
+    }
+
+    private boolean isReady(int member) {
+        return cluster.health(member).isReady();
     }
 
     /** A problem may return for a new cause, because the keep-alives of sessions fill a tiny journal again. */
@@ -68,9 +115,7 @@ final class Assurances {
         Set<String> lasting = problemsWithoutCause(snapshots);
         return within(REPAIR, () -> {
             lasting.retainAll(problemsWithoutCause(snapshots));
-            return lasting.isEmpty()
-                    && cluster.running().stream()
-                            .allMatch(member -> cluster.health(member).isReady());
+            return lasting.isEmpty() && cluster.running().stream().allMatch(this::isReady);
         });
     }
 
@@ -95,6 +140,9 @@ final class Assurances {
     }
 
     private void checkReady() {
+        if (callable().stream().anyMatch(this::isReady)) {
+            reached(HealthCheck.READY);
+        }
         List<CallProbe> failed = failures(probesOfReadyMembers());
         if (!failed.isEmpty() && Exemptions.mayFillLog(faults)) {
             settle();
@@ -105,9 +153,7 @@ final class Assurances {
 
     /** A host is ready if any of its groups serves. */
     private List<List<CallProbe>> probesOfReadyMembers() {
-        List<Integer> ready = callable().stream()
-                .filter(member -> cluster.health(member).isReady())
-                .toList();
+        List<Integer> ready = callable().stream().filter(this::isReady).toList();
         simulation.observer().world(() -> "ready: " + ready);
         return ready.stream().map(this::probesAt).toList();
     }
@@ -119,6 +165,7 @@ final class Assurances {
         if (safe.isEmpty()) {
             return;
         }
+        reached(HealthCheck.SAFE_TO_STOP);
         int member = any(safe, random);
         String claim = "safe to stop: member " + member + " was safe to stop";
         SimulatedProcess process = simulation.node(member);
@@ -131,7 +178,7 @@ final class Assurances {
             return;
         }
         check(
-                within(REPAIR, () -> process.isUp() && cluster.health(member).isReady()),
+                within(REPAIR, () -> process.isUp() && isReady(member)),
                 () -> claim + ", but does not become ready again");
         if (!cluster.isWitness(member) && !failures(List.of(probesAt(member))).isEmpty()) {
             settle(); // A host may not know yet that its groups have moved or were removed.
@@ -144,6 +191,7 @@ final class Assurances {
         Verdict verdict = cluster.verdict();
         if (verdict.tolerance().matches("tolerates (at least )?\\d.*")
                 || (verdict.condition() == Verdict.Condition.HEALTHY && cluster.isMeantToTolerateOne())) {
+            reached(HealthCheck.TOLERANCE);
             int member = any(cluster.running(), random);
             checkOthersServe(
                     member,
@@ -154,7 +202,9 @@ final class Assurances {
 
     private void checkOthersServe(int member, Runnable end, String claim) {
         simulation.observer().world(() -> claim);
-        List<String> groups = cluster.groupsOf(member);
+        List<String> groups = cluster.groupsOf(member).stream()
+                .filter(group -> !cluster.isRemoved(group))
+                .toList();
         end.run();
         List<List<CallProbe>> probes = groups.stream().map(this::probesOf).toList();
         check(probes.stream().noneMatch(List::isEmpty), () -> claim + ", but no other member has the state");
@@ -217,11 +267,11 @@ final class Assurances {
     // ---- time
 
     private void settle() {
-        simulation.runUntil(simulation.now() + micros(SETTLING));
+        simulation.runUntil(simulation.now() + simulation.onSlowestClock(SETTLING));
     }
 
     private boolean within(Duration time, BooleanSupplier condition) {
-        long until = simulation.now() + micros(time);
+        long until = simulation.now() + simulation.onSlowestClock(time);
         for (long pause = 1_000; !condition.getAsBoolean(); pause = Math.min(pause + pause / 4, POLL_MICROS_MAX)) {
             if (simulation.now() >= until) {
                 return false;
@@ -231,15 +281,11 @@ final class Assurances {
         return true;
     }
 
-    /** {@return the simulated time in which the slowest clock advances by the given duration} */
-    private long micros(Duration time) {
-        return simulation.nodes().stream()
-                .mapToLong(member -> member.clock().micros(time.toNanos()))
-                .max()
-                .orElse(0);
-    }
-
     // ---- reports
+
+    private void reached(HealthCheck check) {
+        simulation.observer().coverage().hit(check);
+    }
 
     private void checkNone(List<CallProbe> failed, String claim) {
         check(failed.isEmpty(), () -> claim + ", but " + failed.get(0));

@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -162,6 +163,13 @@ final class ConsensusChecker {
             count += (nodes & bit(members.member(i))) == 0 ? 0 : 1;
         }
         return count;
+    }
+
+    /** {@return whether these nodes form both quorums of a configuration} */
+    boolean formQuorums(Set<Integer> nodes, Configuration members) {
+        long bits = nodes.stream().mapToLong(this::bit).reduce(0, (all, one) -> all | one);
+        return count(bits, members)
+                >= Math.max(members.quorums().phase1(), members.quorums().phase2());
     }
 
     private Slot slot(long slot) {

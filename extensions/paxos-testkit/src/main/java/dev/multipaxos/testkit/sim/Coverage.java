@@ -3,6 +3,7 @@ package dev.multipaxos.testkit.sim;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /**
  * Counts how often each {@link Fault} was injected and how often each {@link Situation} was reached. Each fault and
@@ -14,6 +15,7 @@ public final class Coverage {
 
     private final long[] faults = new long[Fault.values().length];
     private final long[] situations = new long[Situation.values().length];
+    private final long[] healthChecks = new long[HealthCheck.values().length];
 
     private boolean isOfHosts;
 
@@ -33,6 +35,21 @@ public final class Coverage {
         situations[situation.ordinal()]++;
     }
 
+    void hit(HealthCheck check) {
+        healthChecks[check.ordinal()]++;
+    }
+
+    /** {@return the number of runs that have reached a check} */
+    long count(HealthCheck check) {
+        return healthChecks[check.ordinal()];
+    }
+
+    String describeHealthChecks() {
+        return Arrays.stream(HealthCheck.values())
+                .map(check -> check + " " + count(check))
+                .collect(Collectors.joining(", "));
+    }
+
     /**
      * Adds the counts of another run.
      *
@@ -45,6 +62,9 @@ public final class Coverage {
         }
         for (int i = 0; i < situations.length; i++) {
             situations[i] += other.situations[i];
+        }
+        for (int i = 0; i < healthChecks.length; i++) {
+            healthChecks[i] += other.healthChecks[i];
         }
     }
 
@@ -94,7 +114,8 @@ public final class Coverage {
     public boolean equals(Object other) {
         return other instanceof Coverage that
                 && Arrays.equals(faults, that.faults)
-                && Arrays.equals(situations, that.situations);
+                && Arrays.equals(situations, that.situations)
+                && Arrays.equals(healthChecks, that.healthChecks);
     }
 
     @Override

@@ -30,6 +30,14 @@ final class Exemptions {
                 && cluster.snapshotSlot(member) > snapshotSlotBefore;
     }
 
+    /** The others keep a leader that can commit, so a member that is cut off from that leader has none. */
+    static boolean mayLackLeader(FrozenCluster cluster, int member) {
+        SimulatedNetwork network = cluster.simulation().network();
+        return cluster.running().stream()
+                .anyMatch(other -> !network.connects(member, other)
+                        && cluster.health(other).isReady());
+    }
+
     /** A member does not know of corrupt bytes until it reads them, which may be at its next start. */
     static boolean mayFailToRestart(SimulatedProcess member) {
         return member.disk().hasCorruptBytes();

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,7 @@ final class Exploration {
     private long traceHashes; // combined over all seeds, independent of completion order
     private boolean keepsGoing;
     private final TreeMap<Long, Violation> violations = new TreeMap<>(); // by the index of the seed
+    private final TreeSet<Long> running = new TreeSet<>();
     private @Nullable Throwable broken;
 
     Exploration(
@@ -76,7 +78,7 @@ final class Exploration {
             while (worker.isAlive()) {
                 worker.join(Math.max(1, TimeUnit.NANOSECONDS.toMillis(reportAt - System.nanoTime())));
                 if (System.nanoTime() - reportAt >= 0) {
-                    out.println(summary());
+                    out.println(summary() + describeRunning());
                     reportAt += TimeUnit.MILLISECONDS.toNanos(PROGRESS_MILLIS);
                 }
             }
@@ -105,10 +107,20 @@ final class Exploration {
                 || (!keepsGoing && !violations.isEmpty())
                 || broken != null
                 || (nanos >= 0 && System.nanoTime() - startNanos >= nanos);
-        return over ? -1 : assigned++;
+        if (over) {
+            return -1;
+        }
+        running.add(first + assigned);
+        return assigned++;
+    }
+
+    /** Names the oldest seed in progress, so that a run that does not end can be replayed. */
+    private synchronized String describeRunning() {
+        return running.isEmpty() ? "" : "; running seed " + running.first();
     }
 
     private synchronized void ran(Result result) {
+        running.remove(result.seed());
         done++;
         happened += result.events();
         choices += result.choices();
@@ -119,6 +131,7 @@ final class Exploration {
     }
 
     private synchronized void failed(long place, Violation found) {
+        running.remove(first + place);
         violations.put(place, found);
         if (keepsGoing) {
             out.println("failed: " + found.getMessage());

@@ -9,8 +9,9 @@ import java.util.SplittableRandom;
  * How the frozen phase begins. Most faults of a run end by themselves, so the run's last strikes are ones that last.
  *
  * @param hasTrickle whether a few commands per second arrive during the settling time
+ * @param keepsQuorum whether machines are repaired, and strikes omitted, so that a healthy quorum is connected
  */
-record FreezePlan(List<Strike> strikes, boolean hasTrickle) {
+record FreezePlan(List<Strike> strikes, boolean hasTrickle, boolean keepsQuorum) {
     private static final int STRIKES_MAX = 3;
 
     /** A lasting fault. A configuration allows it if it allows the related passing fault. */
@@ -51,6 +52,6 @@ record FreezePlan(List<Strike> strikes, boolean hasTrickle) {
             strikes.add(allowed.get(random.nextInt(allowed.size())).at(random.nextInt(Integer.MAX_VALUE)));
         }
         strikes.removeIf(strike -> config.without().contains(strike.kind().related));
-        return new FreezePlan(strikes, random.nextBoolean());
+        return new FreezePlan(strikes, random.nextBoolean(), random.nextInt(4) > 0);
     }
 }

@@ -5,6 +5,7 @@ import dev.multipaxos.StopSafety;
 import dev.multipaxos.runtime.status.Verdict;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** Nodes or hosts, as {@link Assurances} and {@link LastingFaults} use them. A member is a node or a host. */
@@ -16,6 +17,21 @@ interface FrozenCluster {
 
     /** {@return whether all members and all of their replicas are running} */
     boolean isComplete();
+
+    /** {@return false for a process that has not been added yet, or that has been removed} */
+    boolean isMember(int process);
+
+    /** {@return whether no membership change and no move is in progress} */
+    boolean isSettled();
+
+    /**
+     * {@return whether these members alone could elect a leader and commit, in every group} They must include one with
+     * a state machine. During a change, they must form the quorums of the former members too.
+     */
+    boolean formQuorums(Set<Integer> members);
+
+    /** {@return whether a running member has never lost data, and none of its replicas has failed} */
+    boolean isIntact(int member);
 
     // ---- what the library says
 
@@ -33,6 +49,9 @@ interface FrozenCluster {
     /** {@return the names of the groups of which a member has a replica} Standalone nodes have one group. */
     List<String> groupsOf(int member);
 
+    /** {@return whether a group was removed} A host that is cut off may still have a replica of it. */
+    boolean isRemoved(String group);
+
     boolean isWitness(int member);
 
     /** Proposes a command. Like every call, its result is checked against the log. */
@@ -43,6 +62,7 @@ interface FrozenCluster {
 
     // ---- faults
 
+    /** Starts a member that is down, unless it is gone for good. */
     void start(int member);
 
     /** Begins a write that does not return. Returns false if that cannot be simulated for this member. */

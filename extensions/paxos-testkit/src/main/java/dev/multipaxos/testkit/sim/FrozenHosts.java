@@ -5,9 +5,13 @@ import dev.multipaxos.HostStatus;
 import dev.multipaxos.NodeHealth;
 import dev.multipaxos.StopSafety;
 import dev.multipaxos.runtime.host.HostedGroup;
+import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.status.Verdict;
+import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.HostEntry;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
@@ -22,6 +26,47 @@ record FrozenHosts(SimulatedHosts<?> simulation, HostSwarm swarm) implements Fro
     public boolean isComplete() {
         return !running().isEmpty()
                 && statuses().stream().allMatch(host -> running().containsAll(host.hosts()) && host.stopped() == 0);
+    }
+
+    @Override
+    public boolean isMember(int process) {
+        return simulation.catalog().host(process) != null;
+    }
+
+    @Override
+    public boolean isSettled() {
+        Catalog catalog = simulation.catalog();
+        return catalog.moves() == 0
+                && catalog.hosts().stream().noneMatch(HostEntry::retired)
+                && statuses().stream()
+                        .anyMatch(host -> host.catalog().membership().isSettled()
+                                && host.catalog().membership().members().equals(hostsOf(catalog)));
+    }
+
+    private static List<Integer> hostsOf(Catalog catalog) {
+        return catalog.hosts().stream().map(HostEntry::id).sorted().toList();
+    }
+
+    @Override
+    public boolean formQuorums(Set<Integer> members) {
+        Catalog catalog = simulation.catalog();
+        return areMajority(members, hostsOf(catalog))
+                && catalog.groups().stream()
+                        .filter(group -> !group.ending())
+                        .allMatch(group -> areMajority(members, group.hosts())
+                                && (!group.isMoving()
+                                        || areMajority(members, group.change().formerHosts())));
+    }
+
+    private boolean areMajority(Set<Integer> members, List<Integer> voters) {
+        List<Integer> present = voters.stream().filter(members::contains).toList();
+        return 2 * present.size() > voters.size() && !present.stream().allMatch(this::isWitness);
+    }
+
+    @Override
+    public boolean isIntact(int member) {
+        SimulatedHost host = simulation.host(member);
+        return !host.disk.isDamaged() && host.runtime().status().stopped() == 0;
     }
 
     private List<HostStatus> statuses() {
@@ -59,6 +104,12 @@ record FrozenHosts(SimulatedHosts<?> simulation, HostSwarm swarm) implements Fro
                 .map(GroupStatus::name)
                 .sorted()
                 .toList();
+    }
+
+    @Override
+    public boolean isRemoved(String group) {
+        GroupEntry entry = simulation.catalog().group(group);
+        return entry == null || entry.ending();
     }
 
     @Override

@@ -8,6 +8,7 @@ import dev.multipaxos.core.Quorums;
 import dev.multipaxos.runtime.status.Verdict;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
@@ -28,8 +29,33 @@ record FrozenNodes(NodeSimulation simulation, Swarm swarm, InvariantChecker chec
                 && running().containsAll(checker.members().members().nodes());
     }
 
+    @Override
+    public boolean isMember(int process) {
+        return checker.members().members().contains(process);
+    }
+
+    @Override
+    public boolean isSettled() {
+        return checker.members().isSettled();
+    }
+
+    @Override
+    public boolean formQuorums(Set<Integer> members) {
+        // The bootstrap may need all initial members.
+        return checker.formQuorums(members)
+                && !members.stream().allMatch(this::isWitness)
+                && simulation.nodes().stream()
+                        .filter(node -> swarm.isInitialMember(node.id()))
+                        .allMatch(SimulatedNode::isConfirmed);
+    }
+
+    @Override
+    public boolean isIntact(int member) {
+        return !simulation.node(member).disk().isDamaged();
+    }
+
     /** A real witness shows its role by its version. A simulated one has a version, because it executes commands. */
-    private NodeStatus status(int member) {
+    NodeStatus status(int member) {
         NodeStatus status = simulation.node(member).group().status();
         return isWitness(member)
                 ? status.toBuilder().ownVersion(Integer.MAX_VALUE).build()
@@ -69,6 +95,11 @@ record FrozenNodes(NodeSimulation simulation, Swarm swarm, InvariantChecker chec
     }
 
     @Override
+    public boolean isRemoved(String group) {
+        return false;
+    }
+
+    @Override
     public boolean isWitness(int member) {
         return swarm.isWitness(member);
     }
@@ -85,7 +116,9 @@ record FrozenNodes(NodeSimulation simulation, Swarm swarm, InvariantChecker chec
 
     @Override
     public void start(int member) {
-        simulation.node(member).start();
+        if (simulation.node(member).impostor() == null) {
+            simulation.node(member).start();
+        }
     }
 
     @Override
@@ -120,7 +153,7 @@ record FrozenNodes(NodeSimulation simulation, Swarm swarm, InvariantChecker chec
 
     @Override
     public long snapshotSlot(int member) {
-        return simulation.node(member).group().assembly().snapshots().view().slot();
+        return simulation.node(member).snapshotSlot();
     }
 
     @Override

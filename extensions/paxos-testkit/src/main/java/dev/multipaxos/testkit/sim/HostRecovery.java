@@ -85,13 +85,8 @@ final class HostRecovery {
         return onSlowestClock(world.elections(count));
     }
 
-    /** {@return the simulated time in which the slowest clock advances by the given duration} */
     private Duration onSlowestClock(Duration usual) {
-        long micros = world.all().stream()
-                .mapToLong(host -> host.clock().micros(usual.toNanos()))
-                .max()
-                .orElse(0);
-        return Duration.ofNanos(micros * 1_000);
+        return Duration.ofNanos(1_000 * world.onSlowestClock(usual));
     }
 
     /** {@return the hosts on which a group has a state machine} */

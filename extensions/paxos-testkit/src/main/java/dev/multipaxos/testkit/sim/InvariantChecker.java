@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Checks the invariants of a simulated cluster in which each node runs one consensus group. The checker sees all nodes
@@ -70,6 +71,13 @@ final class InvariantChecker {
     /** {@return the membership according to the longest executed prefix} */
     Register members() {
         return consensus.members(executed());
+    }
+
+    /** {@return whether these nodes form both quorums of the members, and during a change of the former members} */
+    boolean formQuorums(Set<Integer> nodes) {
+        Configuration former = members().former();
+        return consensus.formQuorums(nodes, members().members())
+                && (former == null || consensus.formQuorums(nodes, former));
     }
 
     // ---- clients ----

@@ -4,6 +4,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import java.util.List;
 import java.util.function.IntPredicate;
+import java.util.stream.LongStream;
 
 /**
  * Compares the records that a node finds in its journal at a start with the records that were appended earlier. The
@@ -23,8 +24,8 @@ final class JournalMatch {
      * Any promise in the lost records was for a ballot of at most {@code promised}.
      */
     record Gap(long slotFrom, long slotTo, Ballot promised) implements Found {
-        boolean covers(Appended record) {
-            return record.slotTo == 0 || (slotFrom <= record.slotFrom && record.slotTo <= slotTo);
+        boolean covers(long slot) {
+            return slotFrom <= slot && slot <= slotTo;
         }
     }
 
@@ -94,7 +95,10 @@ final class JournalMatch {
     }
 
     private boolean isInGap(Appended record, int gaps, int afterGaps) {
-        return found.subList(gaps, afterGaps).stream().anyMatch(gap -> ((Gap) gap).covers(record));
+        return record.slotTo == 0
+                || LongStream.rangeClosed(record.slotFrom, record.slotTo)
+                        .allMatch(slot ->
+                                found.subList(gaps, afterGaps).stream().anyMatch(gap -> ((Gap) gap).covers(slot)));
     }
 
     /** {@return a description of the first difference between found and appended records} */

@@ -22,18 +22,59 @@ final class LastingFaults {
         this.random = random;
     }
 
-    void begin(List<FreezePlan.Strike> strikes) {
+    void begin(FreezePlan plan) {
         simulation.freeze();
-        for (FreezePlan.Strike strike : strikes) {
+        if (plan.keepsQuorum()) {
+            restoreQuorum(random.split());
+        }
+        for (FreezePlan.Strike strike : plan.strikes()) {
             List<Integer> running = cluster.running();
             if (!running.isEmpty()) {
                 int wanted = strike.member();
                 int member = running.contains(wanted) ? wanted : running.get(wanted % running.size());
+                if (plan.keepsQuorum() && !hasQuorumWithout(member)) {
+                    continue;
+                }
                 simulation.observer().world(() -> "lasting strike: " + strike.kind() + ", node " + member);
                 struck.add(strike.kind() + " at " + member);
                 inject(strike.kind(), member, random.split());
             }
         }
+    }
+
+    /** Repairs machines until a quorum can serve. Half of the others are repaired too, so that some member is spare. */
+    private void restoreQuorum(SplittableRandom choice) {
+        List<SimulatedProcess> left = new ArrayList<>(simulation.nodes());
+        while (!left.isEmpty()) {
+            int member = left.remove(choice.nextInt(left.size())).id();
+            if (choice.nextBoolean() || ableToServe().isEmpty()) {
+                simulation.observer().world(() -> "repaired: node " + member);
+                repairMachine(member);
+                cluster.start(member);
+            }
+        }
+    }
+
+    /** {@return the running members whose own machines have no fault} */
+    private List<Integer> healthy() {
+        return cluster.running().stream()
+                .filter(member -> !hungDisks.contains(member) && !hungMachines.contains(member))
+                .filter(member -> !hasDiskFault(simulation.node(member)) && cluster.isIntact(member))
+                .toList();
+    }
+
+    private static boolean hasDiskFault(SimulatedProcess process) {
+        return process.disk().staysFull() || process.disk().areStoresMissing();
+    }
+
+    /** {@return the healthy members that belong to a connected quorum of healthy members} */
+    Set<Integer> ableToServe() {
+        return ConnectedQuorums.among(healthy(), cluster);
+    }
+
+    private boolean hasQuorumWithout(int member) {
+        List<Integer> others = healthy().stream().filter(each -> each != member).toList();
+        return !ConnectedQuorums.among(others, cluster).isEmpty();
     }
 
     private void inject(FreezePlan.Kind kind, int member, SplittableRandom choice) {
@@ -80,9 +121,7 @@ final class LastingFaults {
                 && simulation.network().cuts().isEmpty()
                 && hungDisks.isEmpty()
                 && hungMachines.isEmpty()
-                && simulation.nodes().stream()
-                        .noneMatch(
-                                each -> each.disk().staysFull() || each.disk().areStoresMissing());
+                && simulation.nodes().stream().noneMatch(LastingFaults::hasDiskFault);
     }
 
     boolean hasHungStateMachine() {
@@ -99,7 +138,7 @@ final class LastingFaults {
         }
     }
 
-    /** Restores the links of a member that is down, and frees its disk. Deleted files do not return. */
+    /** Restores the links of a member, and frees its disk. Deleted files do not return. */
     void repairMachine(int member) {
         simulation.network().rejoin(member);
         simulation.node(member).disk().heal();

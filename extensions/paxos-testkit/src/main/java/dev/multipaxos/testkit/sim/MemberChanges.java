@@ -73,7 +73,6 @@ final class MemberChanges {
         if (!node.isUp() || !node.isConfirmed()) {
             return;
         }
-        bootstrapRecord = node.bootstrapRecord();
         Register register = invariantChecker.members();
         if (random.nextInt(3) == 0) {
             long waiting = simulation.nodes().stream()
@@ -82,7 +81,7 @@ final class MemberChanges {
             simulation.nodes().stream()
                     .filter(next -> waiting < WAITING_MAX && !next.hasJoined())
                     .findFirst()
-                    .ifPresent(SimulatedNode::join);
+                    .ifPresent(next -> join(next, node));
             return;
         }
         TreeSet<Integer> removed = new TreeSet<>();
@@ -107,6 +106,12 @@ final class MemberChanges {
             open.add(node.changeMembers(
                     new Members.Request(++lastId, removed, added, voters + 1 - phase2, phase2, deadline, zones)));
         }
+    }
+
+    /** Starts a new node with the bootstrap configuration of a member. */
+    void join(SimulatedNode next, SimulatedNode member) {
+        bootstrapRecord = member.bootstrapRecord();
+        next.join();
     }
 
     /** {@return whether the node has been started and was never a member} */

@@ -131,7 +131,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
             step();
         }
         if (!swarm.unbounded()) {
-            Assurances assurances = new Assurances(new FrozenNodes(this, swarm, invariantChecker, chaos), seed);
+            Assurances assurances = new Assurances(frozen(), seed);
             if (freeze != null) {
                 changes.cancel();
                 assurances.checkFrozen(freeze);
@@ -140,6 +140,14 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
         }
         load.check(seed % BLIND_SEARCHES == 0);
         return result(seed, invariantChecker.executed());
+    }
+
+    boolean freezes() {
+        return swarm.freezesNodes(seed);
+    }
+
+    FrozenNodes frozen() {
+        return new FrozenNodes(this, swarm, invariantChecker, chaos);
     }
 
     @Override
@@ -453,14 +461,6 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
         }
     }
 
-    /** {@return the simulated microseconds in which the slowest clock advances by the given time} */
-    private static long onSlowestClock(Duration time, List<SimulatedNode> healed) {
-        return healed.stream()
-                .mapToLong(node -> node.clock().micros(time.toNanos()))
-                .max()
-                .orElse(0);
-    }
-
     private static @Nullable SimulatedNode leader(List<SimulatedNode> healed) {
         List<SimulatedNode> leaders =
                 healed.stream().filter(SimulatedNode::isLeader).toList();
@@ -527,7 +527,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
     private long snapshotSlotsOfWitnesses(List<SimulatedNode> healed) {
         return healed.stream()
                 .filter(node -> swarm.isWitness(node.id()))
-                .mapToLong(node -> node.group().assembly().snapshots().view().slot())
+                .mapToLong(SimulatedNode::snapshotSlot)
                 .sum();
     }
 

@@ -70,6 +70,14 @@ final class ObservedStorage extends ForwardingStorage {
                 return covered;
             }
 
+            /** A gap may also have held records of these slots, which the storage does not report as lost. */
+            @Override
+            public Slots settled(int group) {
+                Slots settled = super.settled(group);
+                found.add(new JournalMatch.Gap(settled.first(), settled.last(), Ballot.ZERO));
+                return settled;
+            }
+
             @Override
             public void record(int group, int kind, long slotFrom, long slotTo, Bytes bytes) throws IOException {
                 found.add(new JournalMatch.Appended(kind, slotFrom, slotTo, bytes));

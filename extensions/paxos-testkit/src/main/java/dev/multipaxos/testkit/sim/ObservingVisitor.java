@@ -2,11 +2,12 @@ package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage.RecordVisitor;
+import dev.multipaxos.util.SettlingVisitor;
 import dev.multipaxos.util.SkippingVisitor;
 import java.io.IOException;
 
-/** Observes a replay for another visitor, and lets the storage skip the records that this visitor does not need. */
-abstract class ObservingVisitor implements SkippingVisitor {
+/** Observes a replay for another visitor, and gives the storage that visitor's answers about skipping and losses. */
+abstract class ObservingVisitor implements SkippingVisitor, SettlingVisitor {
 
     private final RecordVisitor observed;
 
@@ -17,6 +18,11 @@ abstract class ObservingVisitor implements SkippingVisitor {
     @Override
     public long coveredUpTo(int group) {
         return observed instanceof SkippingVisitor skipping ? skipping.coveredUpTo(group) : NEEDS_ALL;
+    }
+
+    @Override
+    public Slots settled(int group) {
+        return observed instanceof SettlingVisitor settling ? settling.settled(group) : Slots.NONE;
     }
 
     @Override

@@ -205,6 +205,9 @@ public final class Simulate implements Callable<Integer> {
         long nanos = time == null ? -1 : time.toNanos();
         Exploration exploration = new Exploration(simulations, from, most, nanos, config, events, out);
         List<Violation> found = exploration.run(threads, keepsGoing);
+        if (exploration.coverage().count(HealthCheck.FROZEN_PHASES) > 0) {
+            out.println("checks of health: " + exploration.coverage().describeHealthChecks());
+        }
         if (!found.isEmpty()) {
             return keepsGoing ? listByCheck(found, exploration, from) : fail(found.get(0));
         }

@@ -1,6 +1,7 @@
 package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.bytes.Bytes;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.PriorityQueue;
@@ -70,6 +71,18 @@ abstract class SimulatedCluster<P extends SimulatedProcess> {
 
     final long now() {
         return now;
+    }
+
+    /** {@return the simulated microseconds in which the slowest clock advances by the given time} */
+    final long onSlowestClock(Duration time) {
+        return onSlowestClock(time, nodes());
+    }
+
+    static long onSlowestClock(Duration time, List<? extends SimulatedProcess> processes) {
+        return processes.stream()
+                .mapToLong(process -> process.clock().micros(time.toNanos()))
+                .max()
+                .orElse(0);
     }
 
     final void at(

@@ -227,6 +227,11 @@ final class SimulatedNetwork {
         sender.wakeLoop();
     }
 
+    /** {@return whether neither direction between two processes is cut} */
+    boolean connects(int one, int other) {
+        return one == other || !(cut[one][other] || cut[other][one]);
+    }
+
     /** {@return the directions in which links are cut} */
     List<String> cuts() {
         List<String> cuts = new ArrayList<>();

@@ -706,6 +706,10 @@ final class SimulatedNode extends SimulatedProcess {
         start();
     }
 
+    long snapshotSlot() {
+        return group().assembly().snapshots().view().slot();
+    }
+
     /** {@return whether the node is running and has executed every slot that any node has executed} */
     boolean isCaughtUp() {
         return isUp() && machine().slot() == invariantChecker.executed();

@@ -29,7 +29,7 @@ public final class Simulation {
     private @Nullable FreezePlan freeze;
 
     /**
-     * Creates a simulation with a random cluster and random faults. Most seeds above 1,000,000 also check the members'
+     * Creates a simulation with a random cluster and random faults. Some seeds above 1,000,000 also check the members'
      * health while the lasting faults are still in place.
      *
      * @param seed the source of all random choices
@@ -37,8 +37,9 @@ public final class Simulation {
      */
     public Simulation(long seed, SimulationConfig config) {
         this(seed, config, builtInWorkloads(seed, config));
-        freeze = Swarm.freezes(seed) ? FreezePlan.draw(seed, config) : null;
+        freeze = freezes() ? FreezePlan.draw(seed, config) : null;
     }
+
     /**
      * Creates a simulation of the caller's workload, with a random cluster and random faults.
      *
@@ -88,6 +89,11 @@ public final class Simulation {
             return Counters.mixedWithRegisters();
         }
         return List.of(Swarm.hasStore(seed) ? Counters.stored() : new Registers());
+    }
+
+    /** {@return whether the seed selects a frozen phase for the built-in workloads} */
+    boolean freezes() {
+        return run instanceof NodeSimulation nodes ? nodes.freezes() : Swarm.freezesHosts(seed);
     }
 
     /** Replaces the frozen phase, or removes it. Every workload must have queries. */

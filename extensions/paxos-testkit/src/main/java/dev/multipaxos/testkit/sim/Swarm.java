@@ -78,6 +78,7 @@ record Swarm(
      */
     private static final long RECORDED_MAX = 1_000_000;
 
+    private static final int HEARTBEAT_TICKS_MAX = 4;
     private static final int PAGE_BYTES = 4_096;
     private static final int OVERHEAD_BYTES = 64; // per command, in addition to the workload's bytes
     private static final int FRAME_OVERHEAD_BYTES = 256;
@@ -110,7 +111,7 @@ record Swarm(
         ScenarioProfile theme = ScenarioProfile.draw(random, quorums.phase1() < size && quorums.phase2() < size);
         boolean generous = random.nextInt(4) == 0 && !theme.isScarce();
         int alpha = 1 + random.nextInt(generous ? 64 : 8);
-        int heartbeat = 1 + random.nextInt(4);
+        int heartbeat = 1 + random.nextInt(HEARTBEAT_TICKS_MAX);
         Parameters parameters = new Parameters(
                 alpha,
                 2 * alpha + random.nextInt(2 * alpha),
@@ -321,17 +322,24 @@ record Swarm(
     }
 
     /**
-     * Decides whether a run of the built-in workloads has a frozen phase, which checks the {@link Assurances}. The
-     * other runs heal the cluster while messages are in flight. The decision is made in the same way as {@link
+     * Decides whether a run of nodes has a frozen phase, which checks the {@link Assurances}. The phase lasts for
+     * thousands of heartbeats, so only the runs with the fewest heartbeats have it. Recorded seeds have none.
+     */
+    boolean freezesNodes(long seed) {
+        return (seed < 0 || seed > RECORDED_MAX) && parameters.heartbeatTicks() == HEARTBEAT_TICKS_MAX;
+    }
+
+    /**
+     * Decides whether a run of hosts has a frozen phase. The decision is made in the same way as {@link
      * #hasLeadershipTransfers}.
      */
-    static boolean freezes(long seed) {
+    static boolean freezesHosts(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 8)).nextInt(4) > 0;
     }
 
     /** Decides whether the built-in workload of standalone nodes keeps its state in a store. */
     static boolean hasStore(long seed) {
-        return freezes(seed) && new SplittableRandom(Long.rotateLeft(seed, 20)).nextInt(6) == 0;
+        return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 20)).nextInt(8) == 0;
     }
 
     /** Decides whether a run with zones has only two, so that it may tolerate no failure. */

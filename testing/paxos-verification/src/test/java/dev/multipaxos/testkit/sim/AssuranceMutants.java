@@ -49,6 +49,22 @@ final class AssuranceMutants {
                     "false")
             .foundBy(TESTS + "a_member_that_cannot_send_is_not_ready");
 
+    static final Mutant FALSE_UNREADY = runtime(
+                    "peer/VoteReports",
+                    "READY_ONLY_WITH_ALL_MEMBERS",
+                    "a leader is not ready while any member is missing, although the others form a quorum",
+                    "return members.isPhase2Quorum(voters) &&",
+                    "return others.isEmpty() &&")
+            .foundBy(TESTS + "the_members_of_a_connected_quorum_are_ready_while_another_member_fails");
+
+    static final Mutant FALSE_UNSAFE = api(
+                    "StopSafetyRule",
+                    "NEVER_SAFE_TO_STOP",
+                    "no member of a healthy cluster is ever safe to stop",
+                    "return needed != null ? needed : whyNoRestart(member);",
+                    "return \"it is needed\";")
+            .foundBy(TESTS + "any_member_of_a_healed_cluster_is_safe_to_stop");
+
     private static final Mutant LOST_VOTE = runtime(
                     "leadership/VoteObstacles",
                     "LOST_VOTE_COUNTS_AS_VOTER",
@@ -68,6 +84,15 @@ final class AssuranceMutants {
     private AssuranceMutants() {}
 
     static List<Mutant> all() {
-        return List.of(READY, SAFE_TO_STOP, PASSING_PROBLEMS, TOLERANCE, HEALED_HEALTH, LOST_VOTE, HANG_WITH_HOLE);
+        return List.of(
+                READY,
+                SAFE_TO_STOP,
+                PASSING_PROBLEMS,
+                TOLERANCE,
+                HEALED_HEALTH,
+                FALSE_UNREADY,
+                FALSE_UNSAFE,
+                LOST_VOTE,
+                HANG_WITH_HOLE);
     }
 }

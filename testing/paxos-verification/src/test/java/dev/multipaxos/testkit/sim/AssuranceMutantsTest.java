@@ -17,7 +17,9 @@ class AssuranceMutantsTest {
                 arguments("safe to stop", AssuranceMutants.SAFE_TO_STOP),
                 arguments("passing problems", AssuranceMutants.PASSING_PROBLEMS),
                 arguments("tolerance", AssuranceMutants.TOLERANCE),
-                arguments("healed health", AssuranceMutants.HEALED_HEALTH));
+                arguments("healed health", AssuranceMutants.HEALED_HEALTH),
+                arguments("false unready", AssuranceMutants.FALSE_UNREADY),
+                arguments("false unsafe", AssuranceMutants.FALSE_UNSAFE));
     }
 
     @ParameterizedTest

@@ -24,6 +24,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the frozen phase with chosen faults and with random ones. {@link Assurances} has the assertions. */
 @Tag("slow")
@@ -35,11 +37,11 @@ class AssurancesTest {
     private static final String MAJORITIES = "phase1=2, phase2=2";
 
     private static FreezePlan idle(Strike... strikes) {
-        return new FreezePlan(List.of(strikes), false);
+        return new FreezePlan(List.of(strikes), false, false);
     }
 
     private static FreezePlan busy(Strike... strikes) {
-        return new FreezePlan(List.of(strikes), true);
+        return new FreezePlan(List.of(strikes), true, false);
     }
 
     /** {@return the first run of nodes that has the given quorums, and whose disks can hang} */
@@ -53,15 +55,18 @@ class AssurancesTest {
                 .orElseThrow();
     }
 
-    private static void run(FreezePlan plan, Workload<?, ?> workload) {
-        nodes(NODES, MAJORITIES, workload, seed -> true).freezing(plan).run(EVENTS);
-        new Simulation(FIRST_SEED, SimulationConfig.parse(HOSTS), workload)
-                .freezing(plan)
-                .run(EVENTS);
+    /** Runs a plan on nodes and on hosts. */
+    private static Coverage run(FreezePlan plan, Workload<?, ?> workload) {
+        Coverage coverage = new Coverage();
+        Stream.of(
+                        nodes(NODES, MAJORITIES, workload, seed -> true),
+                        new Simulation(FIRST_SEED, SimulationConfig.parse(HOSTS), workload))
+                .forEach(run -> coverage.add(run.freezing(plan).run(EVENTS).coverage()));
+        return coverage;
     }
 
-    private static void run(FreezePlan plan) {
-        run(plan, new Registers());
+    private static Coverage run(FreezePlan plan) {
+        return run(plan, new Registers());
     }
 
     @Test
@@ -175,13 +180,59 @@ class AssurancesTest {
     }
 
     @Test
-    void the_assurances_hold_under_random_faults() {
-        for (String config : List.of("nodes=3", "groups=1..3")) {
-            LongStream.iterate(FIRST_SEED, seed -> seed + 1)
-                    .filter(Swarm::freezes)
-                    .limit(8)
-                    .forEach(seed -> new Simulation(seed, SimulationConfig.parse(config)).run(EVENTS));
+    void the_members_of_a_connected_quorum_are_ready_while_another_member_fails() {
+        for (FreezePlan.Kind kind : List.of(CRASH, FULL_DISK, HUNG_DISK)) {
+            assertReaches(HealthCheck.FALSE_UNREADY, idle(kind.at(3)));
         }
+    }
+
+    @Test
+    void any_member_of_a_healed_cluster_is_safe_to_stop() {
+        assertReaches(HealthCheck.FALSE_UNSAFE, idle());
+    }
+
+    @Test
+    void the_stop_of_a_host_that_has_missed_the_removal_of_a_group_needs_no_copy_of_that_group() {
+        SteppedHosts world = new SteppedHosts(1);
+        world.bootstrap(3);
+        world.create(Ledger.Kind.SMALL, "a");
+        world.network.isolate(3);
+        world.pass(Duration.ofSeconds(5));
+        world.awaitSuccess(world.host(1).calls().remove("a", false));
+        world.awaitSuccess(world.host(1).calls().create(world.fillerType(world.host(1)), "b", 3));
+        FrozenHosts hosts = new FrozenHosts(world, HostSwarm.draw(world.random, SimulationConfig.parse(HOSTS)));
+        assertThat(hosts.groupsOf(3)).contains("a");
+
+        new Assurances(hosts, 1).checkFrozen(idle());
+
+        assertThat(world.observer().coverage().count(HealthCheck.SAFE_TO_STOP)).isOne();
+    }
+
+    @Test
+    void a_plan_that_keeps_a_quorum_omits_the_strikes_that_would_break_it() {
+        assertReaches(HealthCheck.READY, new FreezePlan(List.of(CRASH.at(1), CRASH.at(2), CRASH.at(3)), false, true));
+    }
+
+    private static void assertReaches(HealthCheck check, FreezePlan plan) {
+        assertThat(run(plan).count(check)).as("runs that reach %s", check).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"nodes=3", "groups=1..3"})
+    void the_assurances_hold_under_random_faults_and_most_frozen_phases_have_a_quorum(String settings) {
+        SimulationConfig config = SimulationConfig.parse(settings);
+        Coverage coverage = new Coverage();
+        LongStream.iterate(FIRST_SEED, seed -> seed + 1)
+                .mapToObj(seed -> new Simulation(seed, config))
+                .filter(Simulation::freezes)
+                .limit(12)
+                .forEach(run -> coverage.add(run.run(EVENTS).coverage()));
+
+        String counts = coverage.describeHealthChecks();
+        assertThat(HealthCheck.values()).as(counts).allMatch(check -> coverage.count(check) > 0);
+        assertThat(2 * coverage.count(HealthCheck.READY))
+                .as(counts)
+                .isGreaterThan(coverage.count(HealthCheck.FROZEN_PHASES));
     }
 
     @Test

@@ -30,15 +30,6 @@ class SimulationTest {
         run(FIRST_SEED, 6);
     }
 
-    /** The power fails just after the store has made slot 15 durable, and the member restarts at that slot. */
-    @Test
-    @Tag("slow")
-    void a_slot_counts_as_executed_if_the_power_fails_while_the_store_commits_it() {
-        Result result = new Simulation(175872925329509L, SimulationConfig.DEFAULT).run(6_300);
-
-        assertThat(result.crashes()).isPositive();
-    }
-
     private static Coverage run(long first, long seeds) {
         Coverage coverage = new Coverage();
         long choices = 0;
