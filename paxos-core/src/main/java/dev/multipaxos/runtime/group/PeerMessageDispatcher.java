@@ -54,6 +54,7 @@ final class PeerMessageDispatcher implements PeerFrames {
     private boolean wasControlMessage;
     private boolean wasProbe;
     private boolean wasHeartbeat;
+    private boolean wasPreVoteOfNonMember;
     private long lastFrameNanos;
     private long lastHeartbeatNanos;
     private long requests;
@@ -92,7 +93,10 @@ final class PeerMessageDispatcher implements PeerFrames {
         return requests;
     }
 
-    /** {@return when the last frame arrived} Probes and fitness reports do not count: removed nodes get them. */
+    /**
+     * {@return when the last frame arrived} Frames that a removed node gets too do not count: probes, fitness reports,
+     * and pre-votes and their responses from nodes that are no members.
+     */
     long lastFrameNanos() {
         return lastFrameNanos;
     }
@@ -113,12 +117,13 @@ final class PeerMessageDispatcher implements PeerFrames {
         wasControlMessage = false;
         wasProbe = false;
         wasHeartbeat = false;
+        wasPreVoteOfNonMember = false;
         try {
             PeerCodec.decode(frame.frame(), this);
         } catch (WireException e) {
             refuse("the frame cannot be decoded: " + e.getMessage());
         }
-        lastFrameNanos = wasProbe ? lastFrameNanos : clock.nowNanos();
+        lastFrameNanos = wasProbe || wasPreVoteOfNonMember ? lastFrameNanos : clock.nowNanos();
     }
 
     /** Drops an invalid frame, and logs a warning the first time that each kind of problem occurs. */
@@ -166,6 +171,8 @@ final class PeerMessageDispatcher implements PeerFrames {
 
     private void dispatch(Envelope envelope, Message message) {
         wasHeartbeat = message instanceof Message.Heartbeat || message instanceof Message.HeartbeatAck;
+        wasPreVoteOfNonMember = (message instanceof Message.PreVote || message instanceof Message.PreVoteReply)
+                && !replica.register().isMember(sender);
         if (!isAdmitted(envelope)) {
             return;
         } else if (!parts.bootstrapBarrier().isDone() || exceedsCapacity(message) || !takesPart()) {
