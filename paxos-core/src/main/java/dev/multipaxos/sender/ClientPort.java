@@ -142,10 +142,10 @@ public final class ClientPort<C extends RemoteCall> implements SessionSender.Por
 
     @Override
     public boolean send(Command command, C call, boolean sheds, long now) {
-        if (frames.endsBefore(call.payload().length(), sheds) && !endFrame()) {
+        long leftNanos = call.deadlineNanos() - now;
+        if (frames.endsBefore(call.payload().length(), leftNanos, sheds) && !endFrame()) {
             return false;
         }
-        long leftNanos = call.deadlineNanos() - now;
         frames.add(command, leftNanos, sheds);
         call.delivery().onSent(frames.id(), now, window);
         pacer.onSent(call.sequence(), Commands.OVERHEAD_BYTES + call.payload().length(), leftNanos, now);

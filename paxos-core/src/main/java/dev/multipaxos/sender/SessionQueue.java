@@ -40,7 +40,7 @@ public final class SessionQueue<E extends SessionQueue.Entry> {
     }
 
     /** Timeouts within a sixteenth count as equal, because each command spends some time on its way to a queue. */
-    static boolean isNoLonger(long timeoutNanos, long thanNanos) {
+    public static boolean isNoLonger(long timeoutNanos, long thanNanos) {
         return timeoutNanos - thanNanos / 16 <= thanNanos;
     }
 

@@ -19,6 +19,7 @@ public final class SubmitFrames {
     private byte[] commands = new byte[8 * 1024];
     private int bytes;
     private long timeoutNanos; // the longest time that a command of the current frame has left; 0 if none has any
+    private long firstLeftNanos; // the time that the first of those commands has left; valid if timeoutNanos is not 0
     private long lastId;
     private boolean sheds;
 
@@ -36,9 +37,15 @@ public final class SubmitFrames {
         return lastId + 1;
     }
 
-    /** {@return whether the current frame must end before a command is added} */
-    boolean endsBefore(int payloadBytes, boolean isShedding) {
-        return bytes > 0 && (bytes + Commands.OVERHEAD_BYTES + payloadBytes > commandsBytesMax || isShedding != sheds);
+    /**
+     * {@return whether the current frame must end before a command is added} The leader knows only the longest time
+     * that a command of a frame has left. A newer command must not make it serve older ones after their deadlines.
+     */
+    boolean endsBefore(int payloadBytes, long leftNanos, boolean isShedding) {
+        return bytes > 0
+                && (bytes + Commands.OVERHEAD_BYTES + payloadBytes > commandsBytesMax
+                        || isShedding != sheds
+                        || (timeoutNanos > 0 && !SessionQueue.isNoLonger(leftNanos, firstLeftNanos)));
     }
 
     /**
@@ -48,6 +55,7 @@ public final class SubmitFrames {
      */
     void add(Command command, long leftNanos, boolean isShedding) {
         sheds = isShedding;
+        firstLeftNanos = timeoutNanos == 0 ? Math.max(0, leftNanos) : firstLeftNanos;
         timeoutNanos = Math.max(timeoutNanos, Math.max(1, leftNanos));
         add(command);
     }

@@ -4,6 +4,7 @@ import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.peer.Outbox;
+import dev.multipaxos.sender.SessionQueue;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
 import dev.multipaxos.wire.Commands;
@@ -81,7 +82,9 @@ public final class Forwarder {
         // The leader may refuse a whole frame, so the application's commands do not share one with urgent commands.
         boolean isUrgent = call == null || call.isPriority();
         boolean isShedding = call != null && call.isSentWhileShedding();
-        if (bytes > 0 && (bytes + size > frameBytes || isUrgent != isFrameUrgent || isShedding != sheds)) {
+        boolean differs =
+                isUrgent != isFrameUrgent || isShedding != sheds || (call != null && outlastsFrame(call, nowNanos));
+        if (bytes > 0 && (bytes + size > frameBytes || differs)) {
             flush(leader, nowNanos);
         }
         isFrameUrgent = isUrgent;
@@ -89,6 +92,17 @@ public final class Forwarder {
         commands.add(command);
         calls.add(call);
         bytes += size;
+    }
+
+    /**
+     * The leader knows only the longest time that a command of a frame has left. A newer command must not make it serve
+     * older ones after their deadlines.
+     */
+    private boolean outlastsFrame(ProposeCall<?> call, long nowNanos) {
+        ProposeCall<?> first = calls.isEmpty() ? null : calls.get(0);
+        return first != null
+                && !SessionQueue.isNoLonger(
+                        call.deadlineNanos() - nowNanos, Math.max(0, first.deadlineNanos() - nowNanos));
     }
 
     /** Sends the added commands. A frame that the transport drops immediately counts as never sent. */

@@ -36,6 +36,31 @@ class QueueEfficiencyTest {
         });
     }
 
+    @Test
+    void a_later_deadline_does_not_keep_the_expired_commands_of_its_frame_queued() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            cluster.start();
+            long cost = trial.draw("applyMicros", 30_000, 40_000);
+            cluster.applyCost(cost);
+            int follower = cluster.others(cluster.leader()).get(0);
+            for (int i = 0; i < 20; i++) { // The leader learns the cost.
+                cluster.propose(follower, 0, COMMAND_BYTES);
+                cluster.awaitCalls();
+            }
+
+            for (int i = 0; i < 90; i++) {
+                cluster.propose(follower, 0, COMMAND_BYTES, Duration.ofSeconds(1));
+            }
+            Calls.Call patient = cluster.propose(follower, 0, COMMAND_BYTES);
+            cluster.awaitCalls();
+
+            // Only the work that is in the log at the deadline cannot be refused. It takes at most two target times.
+            Calls inVain = cluster.calls().where(call -> call.position != 0 && !call.isSuccess());
+            trial.atMost("ms of work after the deadline", (double) (inVain.count() * cost) / MILLI, 2 * 160);
+            trial.atLeast("successes of the last command", patient.isSuccess() ? 1 : 0, 1);
+        });
+    }
+
     /**
      * The full link makes the leader look distant, so it holds back its proposals to measure the distance ({@code
      * LinkDrain}). With a remote client that takes up to a second. The pauses come after about 9, 19 and 39 s, so the
