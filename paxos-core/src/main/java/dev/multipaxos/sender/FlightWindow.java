@@ -96,6 +96,14 @@ public final class FlightWindow<F extends FlightWindow.Flight> {
         return !isEmpty() && nowNanos - first().sentNanos > overdueTargets * latency.targetNanos();
     }
 
+    /**
+     * {@return the time that a flight needs if it enters now} It meets the same queue as the oldest flight, so it needs
+     * that flight's age. The time after which a flight is overdue limits the result, because that flight may be stuck.
+     */
+    public long transitNanos(long nowNanos) {
+        return isEmpty() ? 0 : Math.min(nowNanos - first().sentNanos, overdueTargets * latency.targetNanos());
+    }
+
     /** Forgets the flights, but not the measurements. */
     void clear() {
         flights.clear();

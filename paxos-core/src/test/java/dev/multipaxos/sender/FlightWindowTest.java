@@ -57,6 +57,16 @@ class FlightWindowTest {
     }
 
     @Test
+    void a_stuck_flight_raises_the_transit_time_only_until_it_is_overdue() {
+        assertThat(window.transitNanos(100 * MILLI)).isZero();
+
+        window.add(new Frame(0, 0));
+
+        assertThat(window.transitNanos(100 * MILLI)).isEqualTo(100 * MILLI);
+        assertThat(window.transitNanos(10_000 * MILLI)).isEqualTo(2 * window.latency().targetNanos());
+    }
+
+    @Test
     void the_queues_of_other_senders_raise_the_latency_only_to_a_limit() {
         for (int round = 0; round < 20; round++) {
             window.onDelivered(new Frame(0, 0), window.latency().targetNanos(), true);

@@ -221,7 +221,8 @@ public final class Batcher {
             if (sizeMax == 0) {
                 break;
             }
-            Bytes batch = close(replica.slotIn(), sizeMax, nowNanos);
+            long soonestNanos = Math.max(pacer.soonestNanos(nowNanos), user == null ? 0 : user.soonestNanos(nowNanos));
+            Bytes batch = close(replica.slotIn(), sizeMax, soonestNanos, nowNanos);
             if (batch.length() > 0) {
                 if (user != null) {
                     user.onProposed(replica.slotIn(), batch.length(), nowNanos);
@@ -299,9 +300,8 @@ public final class Batcher {
      * Removes the commands of the next batch from the queue, and returns the batch. The batch is empty if every queued
      * command was refused or belongs to a call that has already ended.
      */
-    private Bytes close(long slot, int sizeMax, long nowNanos) {
+    private Bytes close(long slot, int sizeMax, long soonestNanos, long nowNanos) {
         List<QueuedCommands> closing = new ArrayList<>(Math.min(waiting.count(), CHUNKS_EXPECTED_MAX));
-        long soonestNanos = pacer.soonestNanos();
         int countMax = slotCommandsMax();
         int count = 0;
         int size = 0;

@@ -159,10 +159,9 @@ final class LogPacer {
     }
 
     /** {@return a low estimate of the time until a command that is proposed now is applied} */
-    long soonestNanos() {
-        return Math.min(
-                window.latency().targetNanos(),
-                Math.max(window.latency().fastestNanos(), (long) (commands * costNanos)));
+    long soonestNanos(long nowNanos) {
+        long workNanos = Math.max(window.latency().fastestNanos(), (long) (commands * costNanos));
+        return Math.max(window.transitNanos(nowNanos), Math.min(window.latency().targetNanos(), workNanos));
     }
 
     /** {@return the stage at which the pending slots spend most of their extra time} */

@@ -51,6 +51,11 @@ public final class SharedWindow {
             return window.admit(this, nowNanos);
         }
 
+        /** {@return a low estimate of the time until a slot that is proposed now is chosen} */
+        long soonestNanos(long nowNanos) {
+            return window.window.transitNanos(nowNanos);
+        }
+
         void onProposed(long slot, int bytes, long nowNanos) {
             window.onProposed(chosenUpTo, slot, bytes, nowNanos);
         }

@@ -15,10 +15,12 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.Garbage;
 import dev.multipaxos.runtime.clock.LogClock;
+import dev.multipaxos.runtime.execution.ApplyProgress;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
+import dev.multipaxos.wire.FeatureLevels;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
@@ -291,6 +293,43 @@ class BatcherTest {
             batcher.add(command(10), null);
             turn();
         }
+    }
+
+    /** Queues a command whose deadline is 400 ms away, and lets a batch close 250 ms later. */
+    private RecordingFrame closeBatchLate(Batcher late) {
+        for (int slot = 0; slot < Batcher.SLOTS_IN_FLIGHT; slot++) {
+            late.add(command(10), null);
+            late.propose(driver, 0);
+        }
+        RecordingFrame frame = new RecordingFrame(requestBudget.newAccount(), 400, false, 0);
+        Bytes commands = Commands.encode(List.of(command(10)));
+        assertThat(frame.sender.enter(1, commands.length(), false)).isTrue();
+        late.add(commands, 1, frame);
+        assertThat(late.propose(driver, 0)).isFalse();
+        late.add(command(BATCH_BYTES), null);
+        assertThat(late.propose(driver, 250_000_000)).isTrue();
+        return frame;
+    }
+
+    @Test
+    void a_command_is_refused_if_it_has_less_time_left_than_the_slots_before_it_take() {
+        Batcher paced = new Batcher(
+                BATCH_BYTES,
+                requestBudget,
+                new LogClock(() -> 77, () -> 0, () -> 0, () -> Long.MAX_VALUE, () -> {}),
+                null,
+                new Batcher.Downstream(() -> ApplyProgress.NONE, () -> FeatureLevels.ORDER, new CommandCosts()));
+
+        assertThat(closeBatchLate(paced).told).containsExactly("refused 1");
+    }
+
+    @Test
+    void a_command_is_refused_if_it_has_less_time_left_than_the_slots_of_other_groups_take() {
+        SharedWindow window = new SharedWindow((sentNanos, bytes) -> false, active -> {});
+        new SharedWindow.User(() -> 0, () -> {}, window).onProposed(1, BATCH_BYTES, 0);
+        batcher.shareLinks(new SharedWindow.User(() -> 0, () -> {}, window));
+
+        assertThat(closeBatchLate(batcher).told).containsExactly("refused 1");
     }
 
     @Test
