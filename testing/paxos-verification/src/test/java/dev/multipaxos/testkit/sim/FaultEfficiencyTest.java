@@ -3,6 +3,7 @@ package dev.multipaxos.testkit.sim;
 import static dev.multipaxos.testkit.sim.ResourceCluster.MILLI;
 import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
 
+import java.time.Duration;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -13,7 +14,9 @@ import org.junit.jupiter.api.Test;
  */
 class FaultEfficiencyTest {
 
-    /** Proposes commands at a follower, and passes the leader to {@code fault} at the start of each of ten seconds. */
+    private static final int FAULT_SECONDS = 10;
+
+    /** Proposes commands at a follower, and passes the leader to {@code fault} at the start of each second. */
     private static void check(EfficiencyTrial trial, ResourceCluster cluster, int pauseMillisMax, IntConsumer fault) {
         cluster.roundTrip(MILLI * trial.draw("isDistant", 0, 1) * trial.draw("rttMillis", 2, 30) + 200);
         cluster.start();
@@ -22,7 +25,7 @@ class FaultEfficiencyTest {
         long begun = cluster.now();
         OpenLoopClient client = new OpenLoopClient(cluster, () -> follower, trial.draw("commandBytes", 10, 2_000), 50);
 
-        for (int second = 0; second < 10; second++) {
+        for (int second = 0; second < FAULT_SECONDS; second++) {
             fault.accept(leader);
             cluster.pass(SECOND);
         }
@@ -42,12 +45,25 @@ class FaultEfficiencyTest {
         }));
     }
 
+    /**
+     * A remote client backs off from a second on, so only four copies of a command fit into the default deadline, and
+     * all of them may be lost. Its calls are certain to succeed only if they can send one more copy after the losses.
+     */
     @Test
     @Tag("extended")
     void commands_succeed_although_frames_are_lost_silently() {
         EfficiencyTrial.run((trial, cluster) -> {
             double loss = trial.draw("lossPercent", 1, 20) / 100.0;
-            check(trial, cluster, 3_000, leader -> cluster.network().enable(Fault.LOSS, loss, false));
+            if (cluster.hasRemoteCallers) {
+                long micros = FAULT_SECONDS * SECOND + ResourceClient.RESEND_MICROS_MAX + SECOND;
+                cluster.deadline = Duration.ofMillis(micros / MILLI);
+            }
+            check(trial, cluster, 3_000, leader -> {
+                cluster.network().enable(Fault.LOSS, loss, false);
+                if (cluster.hasRemoteCallers) {
+                    cluster.after(SECOND - 1, () -> cluster.network().disable(Fault.LOSS));
+                }
+            });
         });
     }
 

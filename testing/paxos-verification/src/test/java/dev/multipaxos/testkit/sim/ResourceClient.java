@@ -4,6 +4,7 @@ import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
 
 import dev.multipaxos.Limits;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.sender.ClientPort;
 import dev.multipaxos.testkit.sim.SimulatedLink.Lane;
 import java.time.Duration;
 import java.util.function.BiConsumer;
@@ -15,6 +16,11 @@ final class ResourceClient extends SimulatedClient {
     /** The transport's client waits this long for a leader that is slow but alive. */
     private static final long SILENCE_MICROS = 16 * SECOND;
 
+    private static final long RETRY_MICROS = SECOND;
+
+    /** The client's backoff between two copies of a command grows up to this time. */
+    static final long RESEND_MICROS_MAX = ClientPort.RETRY_FACTOR_MAX * RETRY_MICROS;
+
     private final ResourceCluster cluster;
     private final int member;
 
@@ -24,7 +30,7 @@ final class ResourceClient extends SimulatedClient {
                 new Settings(
                         cluster.node(member) instanceof ResourceHost host ? host.groupId(group) : 0,
                         Limits.SESSION_WINDOW,
-                        SECOND,
+                        RETRY_MICROS,
                         SILENCE_MICROS,
                         20 * SECOND),
                 cluster.random.split());
