@@ -91,6 +91,10 @@ class LinkEfficiencyTest {
         trial.atMost("elections", cluster.elections() - elections, 0);
     }
 
+    /**
+     * A full window runs empty about every 20 s to measure the latency, and may then grow by half a second of commands.
+     * Those have used the link but have no result yet. The measurement must therefore span several such intervals.
+     */
     @Test
     @Tag("extended")
     void a_slow_link_stays_useful_when_more_is_offered_than_it_carries() {
@@ -105,12 +109,13 @@ class LinkEfficiencyTest {
                     new OpenLoopClient(cluster, cluster::leader, COMMAND_BYTES, trial.draw("times", 2, 10) * capacity);
             cluster.pass(12 * SECOND);
             long begun = cluster.now();
-            cluster.pass(8 * SECOND);
+            int seconds = trial.draw("seconds", 40, 40);
+            cluster.pass(seconds * SECOND);
             client.rate(0);
 
             int successes =
                     cluster.calls().endedIn(begun, cluster.now()).successes().count();
-            trial.atLeast("share of the link", successes / 8.0 / capacity, 0.9);
+            trial.atLeast("share of the link", successes / capacity / seconds, 0.9);
             trial.atMost("elections", cluster.elections() - elections, 0);
         });
     }
