@@ -58,14 +58,18 @@ class LatencyEfficiencyTest {
             keepBusy(cluster, cluster.leader(), 500, 100);
             cluster.pass(8 * SECOND);
 
-            cluster.roundTrip(trial.draw("rttMillis", 200, 260) * MILLI);
+            int rttMillis = trial.draw("rttMillis", 200, 260);
+            cluster.roundTrip(rttMillis * MILLI);
             cluster.pass(7 * SECOND);
             trial.atLeast("share of the capacity", successesPerSecond(cluster, 8) / 250, 0.9);
 
             cluster.roundTrip(20 * MILLI);
             cluster.pass(SECOND);
+            // An embedded bystander also waits for its follower's apply. The long route has delayed that by half a
+            // round trip, which a state machine without spare capacity does not make up.
+            double lagMillis = cluster.hasRemoteCallers ? 0 : (rttMillis - 20) / 2.0;
             // With the higher latency, the log would hold at least 450 ms of work.
-            trial.atMost("p50 of a bystander in ms", bystanderMillis(cluster), 300);
+            trial.atMost("p50 of a bystander in ms", bystanderMillis(cluster), 300 + lagMillis);
             trial.atMost("elections", cluster.elections() - elections, 0);
         });
     }
