@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
 final class ConnectedQuorums {
     private ConnectedQuorums() {}
 
-    /** {@return those of the candidates that form the quorums with others of them, and whose links to these all work} */
+    /** {@return the candidates that belong to a quorum of candidates whose links all work} */
     static Set<Integer> among(List<Integer> candidates, FrozenCluster cluster) {
         SimulatedNetwork network = cluster.simulation().network();
         return IntStream.range(1, 1 << candidates.size())
