@@ -2,7 +2,6 @@ package dev.multipaxos.testkit.sim;
 
 import java.io.PrintStream;
 import java.lang.management.ManagementFactory;
-import java.time.Duration;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -15,13 +14,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds two seeds that catch one planted bug. The search replays the recorded seeds, if there are any, and then tries
- * consecutive seeds from 1 in place of those that missed the bug. It runs on its own thread, which owns its state, and
- * reports that thread's CPU time, so other load does not affect the figures.
+ * consecutive seeds from 1 in place of those that missed the bug. Only the number of seeds limits the search, so its
+ * result does not depend on the machine. It runs on its own thread, which owns its state, and reports that thread's CPU
+ * time.
  */
 final class BugSearch {
-
-    /** The limits of a search, which ends when it reaches either of them. */
-    record Budget(long seeds, Duration cpuTime) {}
 
     /** The result of a search. If the bug was not caught, {@code caught} is null and {@code summary} says why. */
     record Outcome(Plant bug, @Nullable Catch caught, String summary, long runs, double seconds) {}
@@ -35,7 +32,7 @@ final class BugSearch {
 
     private final Plant bug;
     private final @Nullable Catch recorded;
-    private final Budget budget;
+    private final long seedsMax;
     private final PrintStream out;
 
     private final NavigableMap<Long, String> checksBySeed = new TreeMap<>();
@@ -43,10 +40,10 @@ final class BugSearch {
     private long reportedNanos;
     private volatile long currentSeed; // The value is 0 while the bug is being planted.
 
-    BugSearch(Plant bug, @Nullable Catch recorded, Budget budget, PrintStream out) {
+    BugSearch(Plant bug, @Nullable Catch recorded, long seedsMax, PrintStream out) {
         this.bug = bug;
         this.recorded = recorded;
-        this.budget = budget;
+        this.seedsMax = seedsMax;
         this.out = out;
     }
 
@@ -87,9 +84,8 @@ final class BugSearch {
             // The recorded time stays, so that the row changes only if a different check catches the bug.
             return caught(recorded.seconds(), "kept seeds");
         }
-        long last = bug.hasOwnTest() ? TEST_RUNS_MAX : budget.seeds();
-        long nanosMax = budget.cpuTime().toNanos();
-        for (long seed = 1; !isComplete() && seed <= last && cpuNanos() < nanosMax; seed++) {
+        long last = bug.hasOwnTest() ? TEST_RUNS_MAX : seedsMax;
+        for (long seed = 1; !isComplete() && seed <= last; seed++) {
             if (!replayed.contains(seed)) {
                 runSeed(planted, seed);
             }

@@ -2,7 +2,6 @@ package dev.multipaxos.testkit.sim;
 
 import java.io.PrintStream;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -19,9 +18,11 @@ public final class PlantedBugs {
 
     static final long EVENTS = 5_000;
 
-    private static final BugSearch.Budget ONE_MINUTE = new BugSearch.Budget(Long.MAX_VALUE, Duration.ofSeconds(60));
+    /** About one seed in 100 catches the rarest bugs, so this many seeds almost always include two. */
+    static final long SEEDS_MAX = 1_000;
+
     private static final String USAGE = """
-            planted-bugs: plants each known bug, and runs consecutive seeds for up to 60 s, until two have caught it.
+            planted-bugs: plants each known bug, and runs up to 1,000 consecutive seeds, until two have caught it.
 
               --record      update testing/paxos-verification/src/test/resources/planted-bugs.md: replay the recorded seeds,
                             and try up to 10,000 seeds to replace those that no longer catch their bug
@@ -62,11 +63,16 @@ public final class PlantedBugs {
         }
         List<Plant> selected = bugs.isEmpty() ? Plants.caught() : bugs;
         if (!records) {
-            return searchAll(selected, bug -> new BugSearch(bug, null, ONE_MINUTE, out).run(), out);
+            return searchAll(selected, bug -> search(bug, out), out);
         }
         Path file = Mutant.sources().resolve("testing/paxos-verification/src/test/resources/" + Catch.RECORD);
         out.println("recording in " + file);
         return searchAll(selected, new SeedRecorder(file, out)::record, out);
+    }
+
+    /** Searches from seed 1, and ignores the record. */
+    static BugSearch.Outcome search(Plant bug, PrintStream out) {
+        return new BugSearch(bug, null, SEEDS_MAX, out).run();
     }
 
     /** Applies the search to each bug, prints the outcomes, and returns the exit code. */

@@ -6,7 +6,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -16,11 +15,8 @@ import java.util.TreeMap;
  */
 final class SeedRecorder {
 
-    /**
-     * About one seed in 500 catches the rarest bugs, so 10,000 seeds practically always include two. The time limit
-     * only ends the search for a bug that makes every run very slow.
-     */
-    private static final BugSearch.Budget BUDGET = new BugSearch.Budget(10_000, Duration.ofHours(1));
+    /** A recording searches longer than {@link PlantedBugs#SEEDS_MAX}, so that even a rare bug gets a row. */
+    private static final long SEEDS_MAX = 10_000;
 
     private final Path file;
     private final PrintStream out;
@@ -33,7 +29,7 @@ final class SeedRecorder {
     /** Replaces the seeds that no longer catch a bug. If the search fails, the bug's row stays as it is. */
     BugSearch.Outcome record(Plant bug) {
         try {
-            BugSearch.Outcome outcome = new BugSearch(bug, read().get(bug.name()), BUDGET, out).run();
+            BugSearch.Outcome outcome = new BugSearch(bug, read().get(bug.name()), SEEDS_MAX, out).run();
             Catch caught = outcome.caught();
             if (caught != null) {
                 save(caught);

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests {@code bin/planted-bugs --record} with fake bugs, which run no simulation. */
+/** Tests the searches of {@code bin/planted-bugs} with fake bugs, which run no simulation. */
 class SeedRecorderTest {
 
     // The record has rows only for the names of real bugs.
@@ -100,6 +100,16 @@ class SeedRecorderTest {
 
         assertThat(printed.toString(UTF_8)).contains("seed 2 FAILS WITHOUT THE BUG: liveness");
         assertThat(Files.readString(file)).isEqualTo(PAGE);
+    }
+
+    @Test
+    void a_search_without_the_record_ends_after_a_thousand_seeds() {
+        FakeBug caught = new FakeBug(FIRST, seed -> seed >= 999);
+        FakeBug missed = new FakeBug(SECOND, seed -> seed >= 1_000);
+
+        assertThat(PlantedBugs.search(caught, out).summary()).endsWith("found seeds [999, 1000]");
+        assertThat(PlantedBugs.search(missed, out).summary()).startsWith("NOT CAUGHT by two seeds (found [1000])");
+        assertThat(missed.runs).hasSize(1_000);
     }
 
     private int record(Plant... bugs) {
