@@ -167,9 +167,17 @@ final class ConsensusChecker {
 
     /** {@return whether these nodes form both quorums of a configuration} */
     boolean formQuorums(Set<Integer> nodes, Configuration members) {
-        long bits = nodes.stream().mapToLong(this::bit).reduce(0, (all, one) -> all | one);
-        return count(bits, members)
+        return count(bitsOf(nodes), members)
                 >= Math.max(members.quorums().phase1(), members.quorums().phase2());
+    }
+
+    boolean isInitialPhase1Quorum(Set<Integer> nodes) {
+        Configuration members = deciding(1);
+        return count(bitsOf(nodes), members) >= members.quorums().phase1();
+    }
+
+    private long bitsOf(Set<Integer> nodes) {
+        return nodes.stream().mapToLong(this::bit).reduce(0, (all, one) -> all | one);
     }
 
     private Slot slot(long slot) {
@@ -314,6 +322,23 @@ final class ConsensusChecker {
                                         && count(round.followers | bit(node), members) >= phase2),
                 () -> "confirmed reads: node " + node + " reads at ballot " + ballot + " with read index " + noted
                         + ", but no phase-2 quorum acknowledged a round after the node noted that index");
+    }
+
+    /**
+     * Checks a leader that holds a lease and knows the chosen slots up to {@code upTo}. The next slot must not have
+     * been chosen at a lower ballot, because a read would then miss a command that an earlier leader may acknowledge.
+     */
+    void holdsLease(int node, Ballot ballot, long upTo) {
+        if (upTo > executed || upTo >= slots.size()) {
+            return;
+        }
+        Configuration members = deciding(upTo + 1);
+        for (Proposal next : slot(upTo + 1).proposals) {
+            check(
+                    !next.ballot.isBelow(ballot) || count(next.votes, members) < members.quorums().phase2(),
+                    () -> "leases: node " + node + " holds a lease with ballot " + ballot
+                            + ", but has not recovered slot " + (upTo + 1) + ", which was chosen at " + next.ballot);
+        }
     }
 
     /** {@return whether any node is known to have proposed this value in the slot} */

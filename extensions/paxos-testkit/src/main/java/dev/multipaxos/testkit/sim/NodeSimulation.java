@@ -201,6 +201,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
             boolean earlierIncarnation = node(from).incarnationNumber() != flight.incarnation();
             observer.arrives(
                     flight.number(), from, to, message, flight.again(), earlierIncarnation, node(to).replica());
+            node(to).responses().onArrival(from, message);
         }
         boolean decodes = isWatched() || (flight.crc() & DECODED_MASK) == 0;
         return decodes ? decoded(from, to, flight.frame(), message) : flight.frame();

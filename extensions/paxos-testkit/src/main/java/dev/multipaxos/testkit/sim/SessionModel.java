@@ -419,6 +419,11 @@ final class SessionModel {
         }
     }
 
+    /** {@return the log time of the last slot that any node has begun to execute} */
+    long latestLogTimeMillis() {
+        return logTimeMillis;
+    }
+
     /** {@return the log time after a slot that at least one node has executed} */
     long logTimeMillis(long slot) {
         return page(slot).logTimeMillis;

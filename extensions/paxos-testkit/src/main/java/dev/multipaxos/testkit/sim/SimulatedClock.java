@@ -17,6 +17,7 @@ final class SimulatedClock implements TimeSource {
     private final double rate;
     private long wallAheadMillis;
     private long skippedMillis;
+    private int jumps;
     private long shiftMicros; // This is 0 except during a step that takes time.
     private long readingMicros; // the time that passes between two readings of the monotonic clock
 
@@ -45,6 +46,7 @@ final class SimulatedClock implements TimeSource {
     /** Moves the wall clock forward by the given duration, without simulating that period. */
     void skip(Duration time) {
         skippedMillis += time.toMillis();
+        jumps++;
     }
 
     /**
@@ -79,6 +81,12 @@ final class SimulatedClock implements TimeSource {
 
     void setWallClock(long aheadMillis) {
         wallAheadMillis = aheadMillis;
+        jumps++;
+    }
+
+    /** {@return how often the wall clock has jumped} */
+    int jumps() {
+        return jumps;
     }
 
     /**

@@ -64,6 +64,8 @@ final class SimulatedNode extends SimulatedProcess {
     private @Nullable ObservedMachine machine;
     private @Nullable SimulatedListener listener;
     private final LeaderInvariants leaderInvariants = new LeaderInvariants(); // across all incarnations
+    private final ReceivedResponses responses; // across all incarnations
+    private boolean hasGrantedLease; // in any incarnation
 
     private @Nullable SimulatedJobs jobs; // the jobs of this incarnation
     // Whether the node was allowed to lead despite a full disk, at the end of the last turn (event loop iteration).
@@ -92,6 +94,7 @@ final class SimulatedNode extends SimulatedProcess {
         this.clock = new SimulatedClock(simulation, id, swarm.clockRate(random));
         this.joined = swarm.isInitialMember(id);
         this.facts = new DurableFacts(id);
+        this.responses = new ReceivedResponses(id, invariantChecker.consensus());
         this.observer = simulation.observer();
         this.disk = new SimulatedDisk("node-" + id);
         this.work = new DiskWork(simulation, this, disk);
@@ -210,6 +213,18 @@ final class SimulatedNode extends SimulatedProcess {
 
     DurableFacts facts() {
         return facts;
+    }
+
+    ReceivedResponses responses() {
+        return responses;
+    }
+
+    void onLeaseGranted() {
+        hasGrantedLease = true;
+    }
+
+    boolean hasGrantedLease() {
+        return hasGrantedLease;
     }
 
     /** {@return the storage id of the node's data directory} */
@@ -539,7 +554,12 @@ final class SimulatedNode extends SimulatedProcess {
                     hadReason || hasReasonToLead || listener == null || !listener.isFull(),
                     () -> "full disks: " + this + " leads, although it accepts no values");
             if (leaderInvariants.recordLeader(this, replica.ballot())) {
+                responses.checkElected(replica);
                 simulation.elected();
+            }
+            if (node.holdsLease()) {
+                responses.checkLease(replica, swarm.parameters().leaseUseNanos());
+                invariantChecker.consensus().holdsLease(id, replica.ballot(), replica.chosenUpTo());
             }
         }
         simulation.nodes().forEach(other -> {

@@ -36,11 +36,17 @@ final class SimulatedWiring implements Wiring {
     private final ObservedMachine machine;
     private final Observer observer;
     private final OutageCheck outages;
+    private final long startNanos;
+    private final long awaitedNanos; // how long a lease that the node granted before this start may last
+    private final int clockJumpsAtStart;
+    // Whether the wall clock was behind the log time at this start. The node may then take the clock for unset.
+    private final boolean startedBehindLog;
     // The latest log time of any batch that the node has executed or proposed. The initial value is the node's wall
     // clock time at startup.
     private long logMillis;
     private long logNanos; // the node's monotonic time when logMillis was set
-    private boolean renewed; // Whether the node has renewed the sessions since its timestamps last jumped ahead.
+    // Whether the node has renewed the sessions after a jump of its wall clock, and after its timestamps last jumped.
+    private boolean renewed;
     private long chosenUpTo; // the last slot that was passed on for execution since the node started
 
     SimulatedWiring(
@@ -62,6 +68,10 @@ final class SimulatedWiring implements Wiring {
                 node.id(), invariantChecker.sessions(), swarm.sessions().timeoutMillis());
         this.logNanos = node.clock().nanoTime();
         this.logMillis = node.clock().currentTimeMillis();
+        this.startNanos = logNanos;
+        this.awaitedNanos = node.hasGrantedLease() ? swarm.parameters().leaseNanos() : 0;
+        this.clockJumpsAtStart = node.clock().jumps();
+        this.startedBehindLog = logMillis < invariantChecker.sessions().latestLogTimeMillis();
     }
 
     @Override
@@ -151,6 +161,7 @@ final class SimulatedWiring implements Wiring {
                 }
                 if (node.impostor() == null) {
                     invariantChecker.checkSent(facts, message);
+                    checkEarlierLeases(message);
                 }
                 node.transport().nextMessage(message);
                 network.send(to, message);
@@ -164,11 +175,27 @@ final class SimulatedWiring implements Wiring {
         };
     }
 
+    /** Checks that a restarted node stays out of elections for as long as its earlier grants may be valid. */
+    private void checkEarlierLeases(Message message) {
+        if (message instanceof Message.HeartbeatAck ack && ack.leaseNanos() != 0) {
+            node.onLeaseGranted();
+        } else if (message instanceof Message.Promise
+                || message instanceof Message.Prepare
+                || (message instanceof Message.PreVoteReply reply && reply.granted())) {
+            long upNanos = node.clock().nanoTime() - startNanos;
+            Checks.check(
+                    upNanos >= awaitedNanos,
+                    () -> "leases: node " + node.id() + " sends " + message + " only " + upNanos
+                            + " ns after its restart, but has granted leases of " + awaitedNanos + " ns");
+        }
+    }
+
     /**
      * Checks that a new batch's timestamp is not so far ahead of the current log time that client sessions would
      * expire. The current log time is the latest known log time plus the time that has since passed on the node's
      * clock. Normally, the limit is the largest allowed jump of the wall clock. If the node has already renewed the
-     * sessions, the limit is half the session timeout. The batch that renews the sessions may have any timestamp.
+     * sessions, the limit is half the session timeout, and a further renewal may have any timestamp. So may the first
+     * renewal, if the wall clock may have been unset.
      */
     private void checkStamp(Message.Accept accept, Value.Batch batch) {
         if (invariantChecker.consensus().isProposed(accept.slot(), batch)) {
@@ -183,10 +210,12 @@ final class SimulatedWiring implements Wiring {
         boolean renews = keepsAlive(batch);
         outages.onNewBatch(accept, batch, renews, machine.slot(), node.clock().nanoTime());
         Checks.check(
-                renews || ahead <= (renewed ? STAMP_AHEAD_RENEWED_MILLIS : STAMP_AHEAD_MILLIS),
+                (renews && (renewed || startedBehindLog))
+                        || ahead <= (renewed ? STAMP_AHEAD_RENEWED_MILLIS : STAMP_AHEAD_MILLIS),
                 () -> "timestamps: node " + node.id() + " timestamps a batch " + ahead
                         + " ms ahead of the log time, more than a wall clock may jump: " + accept);
-        renewed = renews || (renewed && ahead <= STAMP_AHEAD_MILLIS);
+        boolean hasJumped = node.clock().jumps() > clockJumpsAtStart;
+        renewed = (renews && hasJumped) || (renewed && ahead <= STAMP_AHEAD_MILLIS);
         observeLogTime(batch.stampMillis());
     }
 
@@ -222,6 +251,9 @@ final class SimulatedWiring implements Wiring {
                 invariantChecker
                         .consensus()
                         .counted(node.id(), slot, node.isUp() ? node.replica().ballot() : Ballot.ZERO);
+                if (node.isUp()) {
+                    node.responses().checkVotes(node.replica(), slot);
+                }
                 invariantChecker.chosen(node.id(), slot, value);
                 chosenUpTo = Math.max(chosenUpTo, slot);
                 application.execute(slot, value);
