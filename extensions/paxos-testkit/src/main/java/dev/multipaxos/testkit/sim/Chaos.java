@@ -33,6 +33,7 @@ abstract class Chaos<P extends SimulatedProcess> {
     // change the other strikes.
     private SplittableRandom random;
     private int strikes;
+    private long calmUntil; // Random strikes have no effect before this time.
 
     /** Whether half of the strikes of {@link Fault#ROT} delete a file. */
     boolean deletesFiles;
@@ -94,7 +95,7 @@ abstract class Chaos<P extends SimulatedProcess> {
         }
         plan();
         random = schedule.split();
-        if (skipped.contains(++strikes)) {
+        if (skipped.contains(++strikes) || simulation.now() < calmUntil) {
             return;
         }
         if (random.nextInt(3) == 0) {
@@ -108,6 +109,22 @@ abstract class Chaos<P extends SimulatedProcess> {
         simulation.observer().struck(fault);
         simulation.observer().world(() -> "strike " + strikes + ": " + fault + ", node " + node.id());
         inject(fault, node);
+    }
+
+    /** Counts a strike that is not part of the random schedule, and returns whether the configuration allows it. */
+    final boolean beginStrike(Fault fault) {
+        if (skipped.contains(++strikes) || !swarm.has(fault)) {
+            return false;
+        }
+        simulation.observer().struck(fault);
+        simulation.observer().world(() -> "strike " + strikes + ": " + fault + ", aimed at the leader");
+        return true;
+    }
+
+    /** Restores all links and suspends the random strikes, which would disturb a strike that has several steps. */
+    final void calmUntil(long time) {
+        network.heal();
+        calmUntil = time;
     }
 
     /** Injects a fault that affects nodes and hosts in the same way. Subclasses add their own faults. */

@@ -26,12 +26,15 @@ public enum Fault {
     SWIZZLE_CLOG,
     /** The leader is cut off in one or both directions. */
     LEADER_CUT_OFF,
-    /** One node's incoming messages of one type are held back, and arrive several election timeouts late. */
+    /**
+     * One node's incoming messages of one type are held back, and arrive several election timeouts late. Sometimes the
+     * heartbeats, proposals and promises to all nodes are held back instead.
+     */
     LATE_MESSAGES,
     /**
      * The leader is paused while another leader is elected. After the old leader resumes, it does not learn of any
      * higher ballot for a while. Meanwhile, one other node loses contact with the newer leaders and communicates with
-     * the old leader.
+     * the old leader. Sometimes the old leader's last proposal reaches no other node.
      */
     LEADER_UNTOLD,
     /** The leader is paused while it holds or is acquiring a read lease. The other nodes may restart immediately. */

@@ -60,6 +60,9 @@ final class NodeChaos extends Chaos<SimulatedNode> {
         if (swarm.has(Fault.HAND_OVER)) {
             scheduleTransfer();
         }
+        if (swarm.aimsFaults()) {
+            new AimedStrikes(simulation, swarm, this).begin();
+        }
     }
 
     @Override
@@ -192,7 +195,7 @@ final class NodeChaos extends Chaos<SimulatedNode> {
     }
 
     /** {@return the ballot in a message; a node that receives this ballot abandons all lower ballots} */
-    private static Ballot ballotOf(Message message) {
+    static Ballot ballotOf(Message message) {
         if (message instanceof Message.Prepare prepare) {
             return prepare.ballot();
         } else if (message instanceof Message.Accept accept) {

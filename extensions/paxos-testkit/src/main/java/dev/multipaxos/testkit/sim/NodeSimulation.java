@@ -74,6 +74,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
         this.network = new SimulatedNetwork(
                 this, swarm.nodes(), SimulatedNetwork.Latency.upTo(swarm.delayMicros()), random.split());
         network.reportsExits = Swarm.reportsExits(seed);
+        network.repeatsVotes = swarm.aimsFaults();
         Arrays.stream(Fault.values())
                 .filter(fault -> fault.affectsFrames() && swarm.drew(fault))
                 .forEach(fault -> network.enable(fault, swarm.probability(), !swarm.has(fault)));

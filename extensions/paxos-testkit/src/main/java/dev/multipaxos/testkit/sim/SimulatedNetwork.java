@@ -94,6 +94,12 @@ final class SimulatedNetwork {
      */
     boolean reportsExits;
 
+    /**
+     * Whether {@link Fault#DUPLICATION} also repeats half of the votes at once. Other duplicates usually arrive after
+     * the slot is chosen.
+     */
+    boolean repeatsVotes;
+
     private final SimulatedCluster<?> simulation;
     private final Latency latency;
     private final Map<Fault, Double> probabilities = new EnumMap<>(Fault.class); // of the faults of single frames
@@ -302,7 +308,8 @@ final class SimulatedNetwork {
                 && held.messages.test(message);
     }
 
-    private void release() {
+    /** Resends the frames that are held back. A frame to which a fault still applies is held back again. */
+    void release() {
         List<Runnable> all = List.copyOf(held);
         held.clear();
         all.forEach(Runnable::run);
@@ -511,11 +518,18 @@ final class SimulatedNetwork {
         if (flight.parcel.message() != null && happens(Fault.DUPLICATION)) {
             carry(flight.duplicate(), due + latency.frameMicros() * (1L + random.nextInt(DUPLICATE_DELAYS)));
         }
+        if (repeatsVotes && flight.parcel.message() instanceof Message.Accepted && happens(Fault.DUPLICATION, 0.5)) {
+            carry(flight.duplicate(), due + 1);
+        }
     }
 
     private boolean happens(Fault fault) {
         Double probability = probabilities.get(fault);
-        if (probability == null
+        return probability != null && happens(fault, probability);
+    }
+
+    private boolean happens(Fault fault, double probability) {
+        if (!probabilities.containsKey(fault)
                 || simulation.faultsStopped()
                 || random.nextDouble() >= probability
                 || suppressed.contains(fault)) {

@@ -259,6 +259,14 @@ record Swarm(
         return random.nextInt(4) == 0 ? 1 + random.nextInt(8) : 1;
     }
 
+    /**
+     * {@return whether the run's faults also cause {@link AimedStrikes} and {@linkplain SimulatedNetwork#repeatsVotes
+     * repeated votes}} A separate random generator decides.
+     */
+    boolean aimsFaults() {
+        return new SplittableRandom(Long.rotateLeft(parameters.jitterSeed(), 12)).nextBoolean();
+    }
+
     /** Decides whether the run has upgrades. Uses a separate random generator. */
     private static boolean hasUpgrades(long seed) {
         return new SplittableRandom(Long.rotateLeft(seed, 52)).nextInt(8) == 0;
