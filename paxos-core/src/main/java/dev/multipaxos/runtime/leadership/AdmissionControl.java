@@ -19,6 +19,7 @@ import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.service.ClusterDisks;
 import dev.multipaxos.service.RequestService;
 import dev.multipaxos.spi.DiskSpace;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +56,8 @@ public final class AdmissionControl {
     private final @Nullable DiskReservePolicy reserve; // null without a request service
 
     private final int self;
+    private final int group;
+    private final IntPredicate isFullMember;
     private final long backlogBytesMax;
     private final boolean isWitness;
     private final long hangNanos;
@@ -79,6 +82,8 @@ public final class AdmissionControl {
         }
 
         this.self = settings.node();
+        this.group = settings.group();
+        this.isFullMember = member -> !parts.network().isWitness(member);
         this.isWitness = parts.apply().isWitness();
         this.hangNanos = HANG_ELECTIONS * settings.timing().electionTimeout().toNanos();
         this.backlogBytesMax = settings.limits().inFlightBytes() * 2;
@@ -149,7 +154,7 @@ public final class AdmissionControl {
      * were already sent to a leader. If the node forwarded the commands instead, other nodes could execute them.
      * However, this node could not store their slots, and so would learn the results only after disk space is freed. A
      * leader with a hung disk transfers leadership if another member can take over. If all disks are slow, the leader
-     * stays for as long as it can accept values.
+     * stays for as long as it can accept values. A node that lacks the votes of a quorum gives way to one that has them.
      */
     public void poll() {
         boolean wasShort = room.isShort();
@@ -163,7 +168,9 @@ public final class AdmissionControl {
         boolean lacksSpace = room.isShort() && (reserve == null || !reserve.isExhausted());
         boolean mustLead = parts.replica().register().mustLead(self);
         boolean isHanging = parts.storage().writingNanos() >= hangNanos;
-        boolean may = !isWitness && (mustLead || !(lacksSpace || (isHanging && isBehind())));
+        boolean givesWay =
+                parts.network().links().mustGiveWay(group, self, parts.replica().register(), isFullMember);
+        boolean may = !isWitness && (mustLead || !(lacksSpace || givesWay || (isHanging && isBehind())));
         parts.fitness().allowToLead(may);
         transferLeadership(!may || (isHanging && !mustLead));
         if (may != mayLead && !(leaving && parts.replica().isHandingOver())) {

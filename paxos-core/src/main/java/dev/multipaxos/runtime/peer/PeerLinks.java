@@ -9,6 +9,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
 
 /**
@@ -88,6 +89,11 @@ public final class PeerLinks {
     /** {@return which processes can vote} Any thread may call this. */
     public VoteReports votes() {
         return votes;
+    }
+
+    /** Implements {@link VoteReports#mustGiveWay} for this member's group. */
+    public boolean mustGiveWay(int group, int self, Register register, IntPredicate mayLead) {
+        return register.isSettled() && votes.mustGiveWay(group, self, register.members(), mayLead, processOf);
     }
 
     /** Implements {@link VoteReports#commitObstacle} for this member's group. Any thread may call this. */

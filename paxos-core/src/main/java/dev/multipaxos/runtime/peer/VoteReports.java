@@ -9,14 +9,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides from the responses to probes whether a leader can commit ({@code docs/decisions/0110}). Leading does not
- * prove that, because a member that cannot vote still acknowledges heartbeats. Only health depends on this class. All
- * ids are those of processes. Owned by the event loop, except for {@link #commitObstacle}.
+ * prove that, because a member that cannot vote still acknowledges heartbeats. Safety does not depend on this class.
+ * All ids are those of processes. Owned by the event loop, except for {@link #commitObstacle}.
  */
 public final class VoteReports {
     /** A host reports at most this many stalled groups, so that its responses stay short. */
@@ -32,6 +33,7 @@ public final class VoteReports {
 
     private final Map<Integer, LinkState> links;
     private final Set<Integer> stalledGroups = new TreeSet<>();
+    private boolean listsVoters; // whether the last report named the voters, as it does only if some may be missing
 
     VoteReports(Map<Integer, LinkState> links) {
         this.links = links;
@@ -55,12 +57,11 @@ public final class VoteReports {
             return Votes.NONE;
         }
         Quorums quorums = register.members().quorums();
-        boolean listsVoters =
-                register.isSettled() ? quorums.phase1() < quorums.phase2() : quorums.phase1() != quorums.phase2();
+        listsVoters = register.isSettled() ? quorums.phase1() < quorums.phase2() : quorums.phase1() != quorums.phase2();
         for (LinkState link : links.values()) {
             Votes votes = link.votes();
             listsVoters |= link.isReachable()
-                    && (votes.cannotVote() || !votes.stalledGroups().isEmpty());
+                    && (votes.cannotVote() || !votes.stalledGroups().isEmpty() || lacksQuorum(votes, register));
         }
         List<Integer> voters = new ArrayList<>();
         if (listsVoters) {
@@ -77,6 +78,57 @@ public final class VoteReports {
                         false,
                         voters,
                         stalledGroups.stream().limit(STALLED_GROUPS_MAX).toList());
+    }
+
+    /** A peer that lacks a quorum needs to know whether this process has one. */
+    private static boolean lacksQuorum(Votes votes, Register register) {
+        Configuration members = register.members();
+        return !votes.voters().isEmpty()
+                && !members.isPhase2Quorum(
+                        bitsOf(members, member -> votes.voters().contains(member)));
+    }
+
+    /**
+     * {@return whether this member lacks the votes of a quorum, while another member could get them} It must then not
+     * lead, because the members that cannot vote would keep it in office.
+     *
+     * @param mayLead false for a witness
+     */
+    boolean mustGiveWay(int group, int self, Configuration members, IntPredicate mayLead, IntUnaryOperator processOf) {
+        if (!listsVoters) {
+            return false;
+        }
+        int own = processOf.applyAsInt(self);
+        IntFunction<@Nullable Votes> reports = member -> reportOf(processOf.applyAsInt(member), own);
+        long voters = bitsOf(members, member -> canVote(reports.apply(member), group));
+        if (members.isPhase2Quorum(voters)) {
+            return false;
+        }
+        // A peer's list may be older than what this member knows of the members that it reaches.
+        long unable = bitsOf(members, member -> reports.apply(member) != null) & ~voters;
+        for (int peer : members.nodes()) {
+            Votes votes = reports.apply(peer);
+            if (votes != null && votes.canVoteIn(group) && mayLead.test(peer)) {
+                long theirs =
+                        bitsOf(members, member -> votes.voters().contains(processOf.applyAsInt(member))) & ~unable;
+                if (members.isPhase1Quorum(theirs) && members.isPhase2Quorum(theirs)) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+
+    private static boolean canVote(@Nullable Votes votes, int group) {
+        return votes != null && votes.canVoteIn(group);
+    }
+
+    private static long bitsOf(Configuration members, IntPredicate isIncluded) {
+        long bits = 0;
+        for (int i = 0; i < members.size(); i++) {
+            bits |= isIncluded.test(members.member(i)) ? members.bit(members.member(i)) : 0;
+        }
+        return bits;
     }
 
     /**
