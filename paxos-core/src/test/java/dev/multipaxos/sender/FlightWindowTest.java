@@ -63,7 +63,8 @@ class FlightWindowTest {
         window.add(new Frame(0, 0));
 
         assertThat(window.transitNanos(100 * MILLI)).isEqualTo(100 * MILLI);
-        assertThat(window.transitNanos(10_000 * MILLI)).isEqualTo(2 * window.latency().targetNanos());
+        assertThat(window.transitNanos(10_000 * MILLI))
+                .isEqualTo(2 * window.latency().targetNanos());
     }
 
     @Test

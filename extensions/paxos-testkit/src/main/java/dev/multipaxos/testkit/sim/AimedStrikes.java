@@ -121,7 +121,8 @@ final class AimedStrikes {
             return;
         }
         Optional<SimulatedNode> successor = simulation.nodes().stream()
-                .filter(node -> node != leader && node.isLeader() && node.replica().chosenUpTo() >= slot)
+                .filter(node ->
+                        node != leader && node.isLeader() && node.replica().chosenUpTo() >= slot)
                 .findFirst();
         if (successor.isEmpty()) {
             leader.pauseUntil(simulation.now() + election);

@@ -335,7 +335,8 @@ final class ConsensusChecker {
         Configuration members = deciding(upTo + 1);
         for (Proposal next : slot(upTo + 1).proposals) {
             check(
-                    !next.ballot.isBelow(ballot) || count(next.votes, members) < members.quorums().phase2(),
+                    !next.ballot.isBelow(ballot)
+                            || count(next.votes, members) < members.quorums().phase2(),
                     () -> "leases: node " + node + " holds a lease with ballot " + ballot
                             + ", but has not recovered slot " + (upTo + 1) + ", which was chosen at " + next.ballot);
         }

@@ -41,7 +41,7 @@ final class HostRecovery {
     private static final int GROUPS_PER_HEARTBEAT = 100;
 
     /** How often the logs that are kept for transfers may change in a healed cluster without calls. */
-    private static final int KEPT_LOG_CHANGES_MAX = 200;
+    private static final int KEPT_LOG_CHANGES_MAX = 30;
 
     private static final String FILLER = "(filler)";
     private static final int HEALED_ELECTIONS = 4;
@@ -208,18 +208,21 @@ final class HostRecovery {
                 SimulatedHosts.TIMEOUT,
                 () -> world.catalog().moves() == 0);
         awaitNoCalls();
+        // A host that has joined gets replicas only with the next survey of the placement, up to a second later.
         world.await(
-                "all hosts have joined or left",
+                "all hosts have joined or left, and each group has its number of replicas",
                 SimulatedHosts.TIMEOUT,
-                () -> world.catalog().moves() == 0 && world.up().stream().allMatch(this::isSettled));
-        // A host may be retired while a group is adding a replica on it. The group then stays smaller until another
-        // host joins.
-        long hosts = world.activeHosts();
-        for (GroupEntry group : groups()) {
-            Checks.check(
-                    group.hosts().size() == Math.min(group.wanted(), hosts),
-                    () -> "replicas: a group's final number of replicas differs from its target: " + group);
-        }
+                () -> world.catalog().moves() == 0
+                        && world.up().stream().allMatch(this::isSettled)
+                        && groups().stream().allMatch(this::hasItsReplicas));
+    }
+
+    /**
+     * A host may be retired while a group is adding a replica on it. The group then stays smaller until another host
+     * joins.
+     */
+    private boolean hasItsReplicas(GroupEntry group) {
+        return group.hosts().size() == Math.min(group.wanted(), world.activeHosts());
     }
 
     private boolean isSettled(SimulatedHost host) {

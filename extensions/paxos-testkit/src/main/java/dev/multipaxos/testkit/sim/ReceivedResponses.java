@@ -33,7 +33,8 @@ final class ReceivedResponses {
         if (message instanceof Message.Promise promise && advanceTo(promise.ballot())) {
             promisers.add(from);
         } else if (message instanceof Message.Accepted votes && advanceTo(votes.ballot())) {
-            votes.slots().forEachWithin(1, Long.MAX_VALUE - 1, slot -> voters(slot).add(from));
+            votes.slots()
+                    .forEachWithin(1, Long.MAX_VALUE - 1, slot -> voters(slot).add(from));
         } else if (message instanceof Message.HeartbeatAck ack && ack.leaseNanos() != 0 && advanceTo(ack.ballot())) {
             leaseAskedNanos = Math.max(leaseAskedNanos, ack.leaseAskedNanos());
         }

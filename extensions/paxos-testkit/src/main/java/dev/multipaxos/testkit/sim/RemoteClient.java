@@ -43,6 +43,7 @@ abstract class RemoteClient extends SimulatedClient {
     // Whether a command has succeeded since the cluster was healed.
     private boolean commandServed;
     private boolean queryServed;
+    private boolean hasLeaderlessServer;
 
     private int pendingCommands;
     private long failedAt; // when a command has last failed
@@ -160,6 +161,9 @@ abstract class RemoteClient extends SimulatedClient {
             if (simulation.now() - failedAt > pace.timeoutMicros()) {
                 propose(DEADLINE_TIMEOUTS_MAX * pace.timeoutMicros());
             }
+        } else if (hasLeaderlessServer) { // The server's replica may have moved since it served the command.
+            hasLeaderlessServer = false;
+            disconnect();
         } else if (connect()) {
             Load.Call query = load.query(name);
             if (query != null) {
@@ -228,6 +232,7 @@ abstract class RemoteClient extends SimulatedClient {
             Long query = queries.remove(refusal.id());
             if (query != null) {
                 simulation.observer().hit(Situation.READ_REFUSED);
+                hasLeaderlessServer = simulation.isHealing() && refusal.leader() == 0;
                 load.notExecuted(query);
             }
         }

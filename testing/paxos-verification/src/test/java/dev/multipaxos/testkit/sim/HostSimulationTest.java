@@ -51,6 +51,22 @@ class HostSimulationTest {
     }
 
     @Test
+    void a_cluster_has_settled_only_when_a_new_host_has_its_replicas() {
+        SteppedHosts hosts = new SteppedHosts(1);
+        hosts.bootstrap(2);
+        hosts.awaitSuccess(hosts.host(1).calls().create(hosts.fillerType(hosts.host(1)), "a", 0));
+        SimulatedHost third = hosts.join();
+        hosts.await(
+                "a host joins",
+                SimulatedHosts.TIMEOUT,
+                () -> third.runtime().catalog().host(third.id) != null);
+
+        new HostRecovery(hosts).settle();
+
+        assertThat(hosts.catalog().group("a").hosts()).hasSize(3);
+    }
+
+    @Test
     void each_of_a_thousand_groups_chooses_a_command_within_four_election_timeouts_after_healing() {
         SimulationConfig config = SimulationConfig.parse("nodes=5,groups=1000")
                 .withForced(EnumSet.copyOf(Stream.of(Fault.values())
