@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit.sim;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -63,7 +64,7 @@ class HostSimulationTest {
 
         new HostRecovery(hosts).settle();
 
-        assertThat(hosts.catalog().group("a").hosts()).hasSize(3);
+        assertThat(requireNonNull(hosts.catalog().group("a")).hosts()).hasSize(3);
     }
 
     @Test

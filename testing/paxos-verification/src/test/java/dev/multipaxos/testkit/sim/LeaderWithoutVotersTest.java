@@ -1,6 +1,7 @@
 package dev.multipaxos.testkit.sim;
 
 import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -73,7 +74,9 @@ class LeaderWithoutVotersTest {
             cluster.propose(followers.get(1), 0, BYTES);
 
             assertThat(cluster.passUntil(
-                            10 * SECOND, () -> !cluster.node(leader).replica(0).isLeader()))
+                            10 * SECOND,
+                            () -> !requireNonNull(cluster.node(leader).replica(0))
+                                    .isLeader()))
                     .isFalse();
         });
     }
