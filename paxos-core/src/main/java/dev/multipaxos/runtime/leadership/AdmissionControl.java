@@ -154,7 +154,8 @@ public final class AdmissionControl {
      * were already sent to a leader. If the node forwarded the commands instead, other nodes could execute them.
      * However, this node could not store their slots, and so would learn the results only after disk space is freed. A
      * leader with a hung disk transfers leadership if another member can take over. If all disks are slow, the leader
-     * stays for as long as it can accept values. A node that lacks the votes of a quorum gives way to one that has them.
+     * stays for as long as it can accept values. A node that lacks the votes of a quorum gives way to one that has
+     * them.
      */
     public void poll() {
         boolean wasShort = room.isShort();
