@@ -44,6 +44,7 @@ public final class FlightWindow<F extends FlightWindow.Flight> {
     private long bytesMax;
     private LatencyEstimate latency = new LatencyEstimate();
     private long emptyNanos; // when the pipeline was last seen empty
+    private long lastDeliveryNanos; // how long the last delivered flight took
     private boolean isDraining;
 
     /** Creates the window of a pipeline between members, where a delivery is overdue after two target times. */
@@ -98,10 +99,12 @@ public final class FlightWindow<F extends FlightWindow.Flight> {
 
     /**
      * {@return the time that a flight needs if it enters now} It meets the same queue as the oldest flight, so it needs
-     * that flight's age. The time after which a flight is overdue limits the result, because that flight may be stuck.
+     * that flight's age. But that flight may be held up by a stall that is about to end. The result is therefore at
+     * most the time of the last delivery, and the time after which a flight is overdue.
      */
     public long transitNanos(long nowNanos) {
-        return isEmpty() ? 0 : Math.min(nowNanos - first().sentNanos, overdueTargets * latency.targetNanos());
+        long nanosMax = Math.min(lastDeliveryNanos, overdueTargets * latency.targetNanos());
+        return isEmpty() ? 0 : Math.min(nowNanos - first().sentNanos, nanosMax);
     }
 
     /** Forgets the flights, but not the measurements. */
@@ -125,6 +128,7 @@ public final class FlightWindow<F extends FlightWindow.Flight> {
     void onDelivered(F flight, long tookNanos, boolean wasAlone, long targetNanosMin) {
         long nanos = Math.max(1, tookNanos);
         latency.add(nanos, wasAlone);
+        lastDeliveryNanos = nanos;
         long targetNanos = Math.max(latency.targetNanos(), targetNanosMin);
         long deliveredBytes = flight.bytesAhead + flight.bytes;
         long fitting = (long) ((double) deliveredBytes * targetNanos / nanos);
@@ -168,5 +172,6 @@ public final class FlightWindow<F extends FlightWindow.Flight> {
         clear();
         bytesMax = initialBytes;
         latency = new LatencyEstimate();
+        lastDeliveryNanos = 0;
     }
 }

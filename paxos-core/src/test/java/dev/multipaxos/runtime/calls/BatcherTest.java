@@ -311,22 +311,43 @@ class BatcherTest {
         return frame;
     }
 
-    @Test
-    void a_command_is_refused_if_it_has_less_time_left_than_the_slots_before_it_take() {
+    /** {@return a batcher with flow control, whose earlier slots were chosen after the given times} */
+    private Batcher pacedAfter(long... commitMillis) {
+        ApplyProgress[] progress = {ApplyProgress.NONE};
         Batcher paced = new Batcher(
                 BATCH_BYTES,
                 requestBudget,
                 new LogClock(() -> 77, () -> 0, () -> 0, () -> Long.MAX_VALUE, () -> {}),
                 null,
-                new Batcher.Downstream(() -> ApplyProgress.NONE, () -> FeatureLevels.ORDER, new CommandCosts()));
+                new Batcher.Downstream(() -> progress[0], () -> FeatureLevels.ORDER, new CommandCosts()));
+        for (long millis : commitMillis) {
+            long slot = driver.replica().slotIn();
+            paced.add(command(10), null);
+            assertThat(paced.propose(driver, -millis * 1_000_000)).isTrue();
+            driver.endTurn();
+            disk.settle();
+            progress[0] = new ApplyProgress(slot, 0, 0, 0, 0, 0);
+        }
+        return paced;
+    }
 
-        assertThat(closeBatchLate(paced).told).containsExactly("refused 1");
+    @Test
+    void a_command_is_refused_if_it_has_less_time_left_than_the_slots_before_it_take() {
+        assertThat(closeBatchLate(pacedAfter(1, 250)).told).containsExactly("refused 1");
+    }
+
+    @Test
+    void a_command_is_not_refused_because_quick_slots_have_met_a_stall() {
+        assertThat(closeBatchLate(pacedAfter(1, 1)).told).doesNotContain("refused 1");
     }
 
     @Test
     void a_command_is_refused_if_it_has_less_time_left_than_the_slots_of_other_groups_take() {
         SharedWindow window = new SharedWindow((sentNanos, bytes) -> false, active -> {});
-        new SharedWindow.User(() -> 0, () -> {}, window).onProposed(1, BATCH_BYTES, 0);
+        SharedWindow.User other = new SharedWindow.User(() -> 1, () -> {}, window);
+        other.onProposed(1, BATCH_BYTES, -250_000_000);
+        window.turn(0);
+        other.onProposed(2, BATCH_BYTES, 0);
         batcher.shareLinks(new SharedWindow.User(() -> 0, () -> {}, window));
 
         assertThat(closeBatchLate(batcher).told).containsExactly("refused 1");
