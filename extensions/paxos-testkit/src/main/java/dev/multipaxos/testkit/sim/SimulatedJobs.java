@@ -148,6 +148,9 @@ final class SimulatedJobs {
         serveCatchUp();
         execute();
         transfer();
+        if (simulation.faultsStopped()) { // No slot may follow, after which a waiting snapshot would be promoted.
+            writeSnapshot();
+        }
     }
 
     /** Checks that a turn has run the tasks that were due, and that the next turn is not planned long after one. */

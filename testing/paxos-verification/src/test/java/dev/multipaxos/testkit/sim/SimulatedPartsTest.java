@@ -3,7 +3,10 @@ package dev.multipaxos.testkit.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.NodeStatus;
+import dev.multipaxos.runtime.snapshot.Snapshots;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -27,6 +30,24 @@ class SimulatedPartsTest {
                 .toList();
 
         assertThat(statuses).map(status -> status.membership().isWitness()).containsExactly(false, false, true);
+    }
+
+    @Test
+    void an_idle_node_promotes_its_unverified_snapshot() {
+        NodeSimulation simulation = start("nodes=1,faults=none");
+        simulation.freeze();
+        SimulatedNode node = simulation.node(1);
+        CompletableFuture<?> command = simulation.frozen().propose(1, "", Duration.ofSeconds(1));
+        simulation.runUntil(2 * SETTLING_MICROS);
+        CompletableFuture<Long> snapshot = node.group().snapshot();
+        simulation.runUntil(3 * SETTLING_MICROS);
+        assertThat(List.of(command, snapshot)).allMatch(CompletableFuture::isDone);
+
+        Snapshots snapshots = node.group().assembly().snapshots();
+        snapshots.onJournalDamaged(1);
+        simulation.runUntil(10 * SETTLING_MICROS);
+
+        assertThat(snapshots.isDamaged()).isFalse();
     }
 
     @Test
