@@ -44,7 +44,10 @@ public final class FlightWindow<F extends FlightWindow.Flight> {
     private long bytesMax;
     private LatencyEstimate latency = new LatencyEstimate();
     private long emptyNanos; // when the pipeline was last seen empty
-    private long lastDeliveryNanos; // how long the last delivered flight took
+    // A round is the delivery of the first flight that has entered after the previous round.
+    private long roundNanos; // 0 until the first delivery
+    private long earlierRoundNanos;
+    private long roundEndNanos;
     private boolean isDraining;
 
     /** Creates the window of a pipeline between members, where a delivery is overdue after two target times. */
@@ -99,11 +102,11 @@ public final class FlightWindow<F extends FlightWindow.Flight> {
 
     /**
      * {@return the time that a flight needs if it enters now} It meets the same queue as the oldest flight, so it needs
-     * that flight's age. But that flight may be held up by a stall that is about to end. The result is therefore at
-     * most the time of the last delivery, and the time after which a flight is overdue.
+     * that flight's age. But a stall delays flights too, and then ends. The result is therefore at most the time of
+     * the quicker of the last two rounds, and the time after which a flight is overdue.
      */
     public long transitNanos(long nowNanos) {
-        long nanosMax = Math.min(lastDeliveryNanos, overdueTargets * latency.targetNanos());
+        long nanosMax = Math.min(Math.min(roundNanos, earlierRoundNanos), overdueTargets * latency.targetNanos());
         return isEmpty() ? 0 : Math.min(nowNanos - first().sentNanos, nanosMax);
     }
 
@@ -128,7 +131,11 @@ public final class FlightWindow<F extends FlightWindow.Flight> {
     void onDelivered(F flight, long tookNanos, boolean wasAlone, long targetNanosMin) {
         long nanos = Math.max(1, tookNanos);
         latency.add(nanos, wasAlone);
-        lastDeliveryNanos = nanos;
+        if (roundNanos == 0 || flight.sentNanos - roundEndNanos >= 0) {
+            earlierRoundNanos = roundNanos;
+            roundNanos = nanos;
+            roundEndNanos = flight.sentNanos + nanos;
+        }
         long targetNanos = Math.max(latency.targetNanos(), targetNanosMin);
         long deliveredBytes = flight.bytesAhead + flight.bytes;
         long fitting = (long) ((double) deliveredBytes * targetNanos / nanos);
@@ -172,6 +179,7 @@ public final class FlightWindow<F extends FlightWindow.Flight> {
         clear();
         bytesMax = initialBytes;
         latency = new LatencyEstimate();
-        lastDeliveryNanos = 0;
+        roundNanos = 0;
+        earlierRoundNanos = 0;
     }
 }

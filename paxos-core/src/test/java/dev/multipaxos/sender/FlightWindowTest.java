@@ -60,8 +60,9 @@ class FlightWindowTest {
     void a_stuck_flight_raises_the_transit_time_only_until_it_is_overdue() {
         assertThat(window.transitNanos(100 * MILLI)).isZero();
 
-        window.onDelivered(new Frame(0, 0), MILLI, true);
-        window.onDelivered(new Frame(0, 0), 5_000 * MILLI, false);
+        window.onDelivered(new Frame(-10_001 * MILLI, 0), MILLI, true);
+        window.onDelivered(new Frame(-10_000 * MILLI, 0), 5_000 * MILLI, false);
+        window.onDelivered(new Frame(-5_000 * MILLI, 0), 5_000 * MILLI, false);
         window.add(new Frame(0, 0));
 
         assertThat(window.transitNanos(100 * MILLI)).isEqualTo(100 * MILLI);

@@ -24,6 +24,7 @@ import dev.multipaxos.wire.FeatureLevels;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -320,20 +321,22 @@ class BatcherTest {
                 new LogClock(() -> 77, () -> 0, () -> 0, () -> Long.MAX_VALUE, () -> {}),
                 null,
                 new Batcher.Downstream(() -> progress[0], () -> FeatureLevels.ORDER, new CommandCosts()));
+        long nanos = -LongStream.of(commitMillis).sum() * 1_000_000;
         for (long millis : commitMillis) {
             long slot = driver.replica().slotIn();
             paced.add(command(10), null);
-            assertThat(paced.propose(driver, -millis * 1_000_000)).isTrue();
+            assertThat(paced.propose(driver, nanos)).isTrue();
             driver.endTurn();
             disk.settle();
-            progress[0] = new ApplyProgress(slot, 0, 0, 0, 0, 0);
+            nanos += millis * 1_000_000;
+            progress[0] = new ApplyProgress(slot, nanos, nanos, 0, 0, 0);
         }
         return paced;
     }
 
     @Test
     void a_command_is_refused_if_it_has_less_time_left_than_the_slots_before_it_take() {
-        assertThat(closeBatchLate(pacedAfter(1, 250)).told).containsExactly("refused 1");
+        assertThat(closeBatchLate(pacedAfter(1, 250, 250)).told).containsExactly("refused 1");
     }
 
     @Test
@@ -342,12 +345,19 @@ class BatcherTest {
     }
 
     @Test
+    void a_command_is_not_refused_because_a_stall_has_delayed_the_last_slot() {
+        assertThat(closeBatchLate(pacedAfter(1, 1, 1_200)).told).doesNotContain("refused 1");
+    }
+
+    @Test
     void a_command_is_refused_if_it_has_less_time_left_than_the_slots_of_other_groups_take() {
         SharedWindow window = new SharedWindow((sentNanos, bytes) -> false, active -> {});
-        SharedWindow.User other = new SharedWindow.User(() -> 1, () -> {}, window);
-        other.onProposed(1, BATCH_BYTES, -250_000_000);
+        SharedWindow.User other = new SharedWindow.User(() -> 2, () -> {}, window);
+        other.onProposed(1, BATCH_BYTES, -500_000_000);
+        window.turn(-250_000_000);
+        other.onProposed(2, BATCH_BYTES, -250_000_000);
         window.turn(0);
-        other.onProposed(2, BATCH_BYTES, 0);
+        other.onProposed(3, BATCH_BYTES, 0);
         batcher.shareLinks(new SharedWindow.User(() -> 0, () -> {}, window));
 
         assertThat(closeBatchLate(batcher).told).containsExactly("refused 1");
