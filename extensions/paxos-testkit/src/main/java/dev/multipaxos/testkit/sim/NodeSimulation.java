@@ -372,7 +372,10 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
             healed.remove(gone);
             stopPermanently(gone);
         });
-        long[] retryAt = {now()}; // a call may fail because its session has expired, so retry
+        // A call may fail because its session has expired, so retry. The retries back off, because a leader that is a
+        // quorum by itself would otherwise choose them faster than a slow transfer brings another node up to date.
+        long begun = now();
+        long[] retryAt = {begun};
         List<SimulatedNode> proposing = new ArrayList<>(healed);
         List<SimulatedNode> reading = new ArrayList<>(healed);
         await(
@@ -382,7 +385,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
                 healed,
                 () -> {
                     if (now() >= retryAt[0]) {
-                        retryAt[0] = now() + 20 * electionMicros;
+                        retryAt[0] = now() + Math.max(20 * electionMicros, (now() - begun) / 2);
                         Duration deadline = Duration.ofNanos(20_000 * electionMicros);
                         List.copyOf(proposing)
                                 .forEach(node -> clients.propose(node, deadline, () -> proposing.remove(node)));
