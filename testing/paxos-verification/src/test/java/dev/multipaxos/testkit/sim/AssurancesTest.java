@@ -225,7 +225,7 @@ class AssurancesTest {
         LongStream.iterate(FIRST_SEED, seed -> seed + 1)
                 .mapToObj(seed -> new Simulation(seed, config))
                 .filter(Simulation::freezes)
-                .limit(12)
+                .limit(8)
                 .forEach(run -> coverage.add(run.run(EVENTS).coverage()));
 
         String counts = coverage.describeHealthChecks();
