@@ -71,6 +71,9 @@ final class ReadBarrier {
      * @return true if a round began and heartbeats must be sent to confirm it
      */
     boolean begin(long chosenUpTo, Effects effects) {
+        if (!pending.isEmpty() && !pending.getFirst().voterSet().equals(members.of(chosenUpTo + 1))) {
+            abandonRounds();
+        }
         if (waiting.isEmpty() || pending.size() == ROUNDS_MAX) {
             return false;
         }
@@ -78,6 +81,16 @@ final class ReadBarrier {
         waiting = new ArrayList<>();
         confirm(self, lastRound, effects);
         return !pending.isEmpty();
+    }
+
+    /** Lets the reads of all rounds wait for a new round, because removed voters may never respond. */
+    private void abandonRounds() {
+        List<Long> reads = new ArrayList<>();
+        pending.forEach(round -> reads.addAll(round.reads()));
+        reads.addAll(waiting);
+        waiting = reads;
+        pending.clear();
+        confirmed.forgetAll();
     }
 
     /**

@@ -79,7 +79,8 @@ class ChangingLeadersTest {
     /**
      * Node 1 proposes a change that makes it the only voter from slot 3 on, and then a command. Nodes 2 and 3 vote for
      * both, but their votes are delayed. Node 1 starts a read, while nodes 2 and 3 elect node 2 and choose the command.
-     * When the votes arrive, node 1 learns that it is the only voter, but it must not confirm that read alone.
+     * When the first votes arrive, node 1 learns that it will be the only voter, but it must not confirm that read
+     * alone. It may do so only in a new round, which includes the command.
      */
     @Test
     void a_read_must_be_confirmed_by_the_voters_at_the_start_of_its_round() {
@@ -87,23 +88,53 @@ class ChangingLeadersTest {
         cluster.elect(1);
         cluster.settle();
         cluster.step(1, new Input.Propose(change(cluster, 7, 1)));
+        List<Cluster.Flight> votesForChange = takeVotes(cluster);
         cluster.propose(1, "acknowledged by 2");
-        cluster.deliverAll(flight -> flight.to() != 1);
-        List<Cluster.Flight> late = cluster.network.stream()
-                .filter(flight -> flight.message() instanceof Accepted)
-                .toList();
-        assertThat(late).isNotEmpty();
-        cluster.network.clear();
+        List<Cluster.Flight> votesForCommand = takeVotes(cluster);
         cluster.severed = flight -> flight.from() == 1 || flight.to() == 1;
         cluster.step(1, new Input.Read(1));
         cluster.elect(2);
         cluster.tickAll(T / 2);
         assertThat(cluster.choices).containsEntry(2L, Cluster.value("acknowledged by 2"));
 
-        cluster.network.addAll(late);
+        cluster.network.addAll(votesForChange);
         cluster.settle();
         assertThat(members(cluster, 1)).containsExactly(1);
         cluster.step(1, new Input.Read(2));
-        assertThat(cluster.node(1).readyReads).doesNotContainKey(1L);
+        assertThat(cluster.node(1).readyReads).isEmpty();
+
+        cluster.network.addAll(votesForCommand);
+        cluster.settle();
+        assertThat(cluster.node(1).readyReads.get(1L)).isGreaterThanOrEqualTo(2);
+    }
+
+    /** {@return the votes for the proposals of node 1, which the network loses} */
+    private static List<Cluster.Flight> takeVotes(Cluster cluster) {
+        cluster.deliverAll(flight -> flight.to() != 1);
+        List<Cluster.Flight> votes = cluster.network.stream()
+                .filter(flight -> flight.message() instanceof Accepted)
+                .toList();
+        assertThat(votes).isNotEmpty();
+        cluster.network.clear();
+        return votes;
+    }
+
+    @Test
+    void a_round_whose_voters_were_removed_holds_up_no_read() {
+        Cluster cluster = cluster(2, 1, 2, 3);
+        cluster.elect(1);
+        cluster.settle();
+        cluster.severed = flight -> flight.message() instanceof Message.HeartbeatAck;
+        cluster.step(1, new Input.Read(1));
+        cluster.step(1, new Input.Propose(change(cluster, 7, 1)));
+        cluster.propose(1, "the last slot of the former members");
+        cluster.settle();
+        cluster.crash(2);
+        cluster.crash(3);
+
+        cluster.step(1, new Input.Read(2));
+        cluster.tickAll(T);
+
+        assertThat(cluster.node(1).readyReads).containsOnlyKeys(1L, 2L);
     }
 }
