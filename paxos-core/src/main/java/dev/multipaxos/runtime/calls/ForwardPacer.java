@@ -109,11 +109,11 @@ final class ForwardPacer {
     }
 
     /**
-     * Gives up the overdue flights that can no longer be in transit. Their commands may be resent much later or never,
-     * and must not hold up the others meanwhile.
+     * Gives up the late flights that can no longer be in transit. Their commands may be resent much later or never, and
+     * must not hold up the others meanwhile.
      */
     void forgetLost(LeaderLink link, long nowNanos) {
-        while (window.isOverdue(nowNanos)
+        while ((window.isOverdue(nowNanos) || hasQueue(nowNanos))
                 && !hasArrived(window.first(), nowNanos)
                 && link.isLost(window.first().sentNanos, window.first().last.forwardBytes())) {
             window.removeFirst();

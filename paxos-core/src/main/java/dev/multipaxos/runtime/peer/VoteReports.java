@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +32,7 @@ public final class VoteReports {
 
     private final Map<Integer, LinkState> links;
     private final Set<Integer> stalledGroups = new TreeSet<>();
-    private boolean listsVoters; // whether the last report named the voters, as it does only if some may be missing
+    private Votes lastReport = Votes.ALL;
 
     VoteReports(Map<Integer, LinkState> links) {
         this.links = links;
@@ -53,11 +52,14 @@ public final class VoteReports {
      * would keep the followers of a new leader from being ready.
      */
     public Votes report(int self, boolean cannotVote, Register register) {
-        if (cannotVote) {
-            return Votes.NONE;
-        }
+        lastReport = cannotVote ? Votes.NONE : reportOfVoter(self, register);
+        return lastReport;
+    }
+
+    private Votes reportOfVoter(int self, Register register) {
         Quorums quorums = register.members().quorums();
-        listsVoters = register.isSettled() ? quorums.phase1() < quorums.phase2() : quorums.phase1() != quorums.phase2();
+        boolean listsVoters =
+                register.isSettled() ? quorums.phase1() < quorums.phase2() : quorums.phase1() != quorums.phase2();
         for (LinkState link : links.values()) {
             Votes votes = link.votes();
             listsVoters |= link.isReachable()
@@ -90,37 +92,40 @@ public final class VoteReports {
 
     /**
      * {@return whether this member lacks the votes of a quorum, while another member could get them} It must then not
-     * lead, because the members that cannot vote would keep it in office.
+     * lead, because the members that cannot vote would keep it in office. A witness speaks for the members it reaches.
      *
      * @param mayLead false for a witness
      */
     boolean mustGiveWay(int group, int self, Configuration members, IntPredicate mayLead, IntUnaryOperator processOf) {
-        if (!listsVoters) {
+        if (lastReport.voters().isEmpty() && lastReport.canVoteIn(group)) {
             return false;
         }
-        int own = processOf.applyAsInt(self);
-        IntFunction<@Nullable Votes> reports = member -> reportOf(processOf.applyAsInt(member), own);
-        long voters = bitsOf(members, member -> canVote(reports.apply(member), group));
+        long voters = 0;
+        long unable = 0; // A peer's list may be older than what this member knows of the members that it reaches.
+        for (int i = 0; i < members.size(); i++) { // This runs in every turn, so it allocates nothing.
+            int member = members.member(i);
+            Votes votes = member == self ? lastReport : reportOf(processOf.applyAsInt(member));
+            if (votes != null && votes.canVoteIn(group)) {
+                voters |= members.bit(member);
+            } else if (votes != null) {
+                unable |= members.bit(member);
+            }
+        }
         if (members.isPhase2Quorum(voters)) {
             return false;
         }
-        // A peer's list may be older than what this member knows of the members that it reaches.
-        long unable = bitsOf(members, member -> reports.apply(member) != null) & ~voters;
+        long rivals = bitsOf(members, mayLead) & ~members.bit(self);
         for (int peer : members.nodes()) {
-            Votes votes = reports.apply(peer);
-            if (votes != null && votes.canVoteIn(group) && mayLead.test(peer)) {
+            Votes votes = peer == self ? null : reportOf(processOf.applyAsInt(peer));
+            if (votes != null && votes.canVoteIn(group)) {
                 long theirs =
                         bitsOf(members, member -> votes.voters().contains(processOf.applyAsInt(member))) & ~unable;
-                if (members.isPhase1Quorum(theirs) && members.isPhase2Quorum(theirs)) {
+                if ((theirs & rivals) != 0 && members.isPhase1Quorum(theirs) && members.isPhase2Quorum(theirs)) {
                     return true;
                 }
             }
         }
         return false;
-    }
-
-    private static boolean canVote(@Nullable Votes votes, int group) {
-        return votes != null && votes.canVoteIn(group);
     }
 
     private static long bitsOf(Configuration members, IntPredicate isIncluded) {
@@ -167,7 +172,11 @@ public final class VoteReports {
 
     /** {@return the last report of a process; null if it is unreachable} */
     private @Nullable Votes reportOf(int process, int self) {
-        LinkState link = links.get(process);
-        return process == self ? Votes.ALL : link != null && link.isReachable() ? link.votes() : null;
+        return process == self ? Votes.ALL : reportOf(process);
+    }
+
+    private @Nullable Votes reportOf(int peer) {
+        LinkState link = links.get(peer);
+        return link != null && link.isReachable() ? link.votes() : null;
     }
 }

@@ -127,6 +127,26 @@ class PendingProposalsTest {
     }
 
     @Test
+    void a_lost_forward_is_no_queue_even_if_a_slow_delivery_keeps_it_from_being_overdue() {
+        long second = 1_000_000_000;
+        ForwardPacer forwards = new ForwardPacer();
+        ProposeCall<String> slow = added();
+        slow.forwarded(8, 0);
+        forwards.onSent(slow, 100, 0);
+        forwards.endFlight(0);
+        forwards.confirm(8);
+        assertThat(forwards.room(3 * second)).isPositive();
+        ProposeCall<String> lost = added();
+        lost.forwarded(9, 3 * second);
+        forwards.onSent(lost, 40_000, 3 * second);
+        assertThat(forwards.hasQueue(7 * second)).isTrue();
+
+        forwards.forgetLost(LeaderLink.UNMEASURED, 7 * second);
+
+        assertThat(forwards.hasQueue(7 * second)).isFalse();
+    }
+
+    @Test
     void a_refusal_fails_the_commands_that_it_names_with_overloaded() {
         ProposeCall<String> first = added();
         ProposeCall<String> second = added();

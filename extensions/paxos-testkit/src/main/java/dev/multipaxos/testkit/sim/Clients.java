@@ -275,6 +275,13 @@ final class Clients {
         return calls;
     }
 
+    /** {@return those of the given nodes at which no call is pending} */
+    List<SimulatedNode> withoutCalls(List<SimulatedNode> nodes) {
+        return nodes.stream()
+                .filter(node -> open().stream().noneMatch(call -> call.node.id() == node.id()))
+                .toList();
+    }
+
     /** A client that is not a member. */
     private final class Remote extends RemoteClient {
         Remote(SplittableRandom random, int name) {

@@ -43,6 +43,9 @@ final class HostRecovery {
     /** How often the logs that are kept for transfers may change in a healed cluster without calls. */
     private static final int KEPT_LOG_CHANGES_MAX = 30;
 
+    /** A host that has joined gets replicas only with the next survey of the placement. */
+    private static final Duration SURVEY_INTERVAL = Duration.ofSeconds(1);
+
     private static final String FILLER = "(filler)";
     private static final int HEALED_ELECTIONS = 4;
     /**
@@ -208,13 +211,19 @@ final class HostRecovery {
                 SimulatedHosts.TIMEOUT,
                 () -> world.catalog().moves() == 0);
         awaitNoCalls();
-        // A host that has joined gets replicas only with the next survey of the placement, up to a second later.
-        world.await(
-                "all hosts have joined or left, and each group has its number of replicas",
-                SimulatedHosts.TIMEOUT,
-                () -> world.catalog().moves() == 0
-                        && world.up().stream().allMatch(this::isSettled)
-                        && groups().stream().allMatch(this::hasItsReplicas));
+        long placementMicros = world.onSlowestClock(SURVEY_INTERVAL.plus(world.elections(HEALED_ELECTIONS)));
+        long[] changedAt = {world.now()};
+        world.await("all hosts have joined or left", SimulatedHosts.TIMEOUT, () -> {
+            if (world.catalog().moves() > 0 || !world.up().stream().allMatch(this::isSettled)) {
+                changedAt[0] = world.now();
+                return false;
+            }
+            boolean isPlaced = groups().stream().allMatch(this::hasItsReplicas);
+            Checks.check(
+                    isPlaced || world.now() - changedAt[0] <= placementMicros,
+                    () -> "replicas: a group's final number of replicas differs from its target: " + groups());
+            return isPlaced;
+        });
     }
 
     /**

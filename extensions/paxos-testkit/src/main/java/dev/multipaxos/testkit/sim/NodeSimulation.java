@@ -372,10 +372,10 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
             healed.remove(gone);
             stopPermanently(gone);
         });
-        // A call may fail because its session has expired, so retry. The retries back off, because a leader that is a
-        // quorum by itself would otherwise choose them faster than a slow transfer brings another node up to date.
-        long begun = now();
-        long[] retryAt = {begun};
+        // A call may fail because its session has expired, so retry. A node retries only after its calls have ended,
+        // because further commands would outdate the snapshots that slow transfers bring to the lagging nodes.
+        Duration deadline = Duration.ofNanos(1_000 * bound);
+        long[] retryAt = {now()};
         List<SimulatedNode> proposing = new ArrayList<>(healed);
         List<SimulatedNode> reading = new ArrayList<>(healed);
         await(
@@ -385,11 +385,11 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
                 healed,
                 () -> {
                     if (now() >= retryAt[0]) {
-                        retryAt[0] = now() + Math.max(20 * electionMicros, (now() - begun) / 2);
-                        Duration deadline = Duration.ofNanos(20_000 * electionMicros);
-                        List.copyOf(proposing)
+                        retryAt[0] = now() + 20 * electionMicros;
+                        List<SimulatedNode> readers = clients.withoutCalls(reading);
+                        clients.withoutCalls(proposing)
                                 .forEach(node -> clients.propose(node, deadline, () -> proposing.remove(node)));
-                        List.copyOf(reading).forEach(node -> clients.read(node, deadline, () -> reading.remove(node)));
+                        readers.forEach(node -> clients.read(node, deadline, () -> reading.remove(node)));
                     }
                     return proposing.isEmpty()
                             && reading.isEmpty()

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
  * reported that loss.
  *
  * <p>{@code -Dfiles.first=S} and {@code -Dfiles.seeds=N} select the seeds. {@code -Dfiles.cases=REGEX} selects cases by
- * the names that a failure prints.
+ * the names that a failure prints, and {@code -Dfiles.sample=N} selects N of them at random.
  */
 class DamagedFilesTest {
     private static final long FIRST_SEED = Long.getLong("files.first", 1);
@@ -54,16 +54,20 @@ class DamagedFilesTest {
     @Test
     @Tag("slow")
     void a_sample_of_the_cases_heals_or_gives_advice_that_works() {
-        List<Case> cases = matrix();
-        Collections.shuffle(cases, new Random(FIRST_SEED));
-        run(cases.subList(0, Math.min(SAMPLE_SIZE, cases.size())));
+        run(sample(SAMPLE_SIZE));
     }
 
     @Test
     @Tag("extended")
     @Tag("search")
     void every_case_heals_or_gives_advice_that_works() {
-        run(matrix());
+        run(sample(Integer.getInteger("files.sample", Integer.MAX_VALUE)));
+    }
+
+    private static List<Case> sample(int size) {
+        List<Case> cases = matrix();
+        Collections.shuffle(cases, new Random(FIRST_SEED));
+        return cases.subList(0, Math.min(size, cases.size()));
     }
 
     private static List<Case> matrix() {

@@ -1,0 +1,121 @@
+package dev.multipaxos.testkit.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Consistency;
+import dev.multipaxos.runtime.session.SessionRules;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests that the callers which check a healed cluster do not themselves keep it from serving them. */
+@Tag("slow")
+class LivenessCheckTest {
+    private static final int EVENTS = 5_000;
+    private static final int HOSTS = 4;
+
+    /** The liveness check considers further calls at this interval. */
+    private static final int RETRY_ELECTIONS = 20;
+
+    private static final Pattern ELECTION_TICKS = Pattern.compile("electionTicks=(\\d+)");
+    private static final Pattern ENDED = Pattern.compile("call (\\d+) ended");
+
+    /** Each further command would outdate the snapshot that a lagging node is fetching. */
+    @Test
+    void a_call_that_waits_for_a_slow_transfer_is_not_given_up_and_repeated() {
+        List<String> outcomes = LongStream.range(1, 500)
+                .mapToObj(seed -> new Simulation(seed, SimulationConfig.parse("faults=-NEW_MEMBERS")))
+                .filter(run -> run.describe().contains("theme=" + ScenarioProfile.TRANSFERS))
+                .map(LivenessCheckTest::outcomesIfSlow)
+                .filter(some -> !some.isEmpty())
+                .findFirst()
+                .orElseThrow();
+
+        assertThat(outcomes).noneMatch(outcome -> outcome.contains("deadline"));
+    }
+
+    /** {@return the outcomes of the calls that begin after the healing; none unless they outlast two retry intervals} */
+    private static List<String> outcomesIfSlow(Simulation run) {
+        Clients clients = ((NodeSimulation) run.cluster()).clients();
+        long[] healedAt = {-1};
+        Set<Long> earlier = new HashSet<>();
+        List<Step> ends = new ArrayList<>();
+        run.freezing(null).traced(step -> {
+            if (step instanceof Step.World && step.line().contains("healed:")) {
+                healedAt[0] = step.micros();
+                clients.open().forEach(call -> earlier.add(call.id()));
+            } else if (healedAt[0] >= 0
+                    && step instanceof Step.AtNode
+                    && ENDED.matcher(step.line()).find()) {
+                ends.add(step);
+            }
+        });
+        run.run(EVENTS);
+        ends.removeIf(end -> earlier.contains(numberIn(end.line(), ENDED)));
+        long slowAt = healedAt[0] + 2 * RETRY_ELECTIONS * numberIn(run.describe(), ELECTION_TICKS) * Swarm.TICK_MICROS;
+        return ends.stream().anyMatch(end -> end.micros() > slowAt)
+                ? ends.stream().map(Step::line).toList()
+                : List.of();
+    }
+
+    private static long numberIn(String text, Pattern pattern) {
+        return Long.parseLong(
+                pattern.matcher(text).results().findFirst().orElseThrow().group(1));
+    }
+
+    /** The client meets such a host if a replica moves away between its command and its query. */
+    @Test
+    void a_client_leaves_a_host_that_refuses_its_query_for_lack_of_a_replica() {
+        WorkloadHosts world = new WorkloadHosts(1, HOSTS);
+        String name = world.define(List.of(new Registers()), 1).get(0);
+        world.bootstrap(HOSTS);
+        WorkloadHost first = world.host(1);
+        int id = world.await(first.calls().create(first.type("type-0"), name, 1));
+        world.await("the group has a leader", SimulatedHosts.TIMEOUT, () -> world.leader(name) != 0);
+        world.stopFaults();
+        WorkloadGroup group = world.group(id);
+        RemoteClient client = slowClient(world, group);
+        client.plan();
+        world.await(
+                "the command is applied",
+                Duration.ofMinutes(1),
+                () -> !group.checker.history().isEmpty());
+        world.pass(Duration.ofMillis(100));
+
+        client.disconnect();
+
+        world.await("the query is served", Duration.ofMinutes(2), client::isServed);
+        assertThat(world.observer().coverage().count(Situation.READ_REFUSED)).isPositive();
+    }
+
+    /** {@return a client that pauses for seconds between its calls, and does not renew its session meanwhile} */
+    private static RemoteClient slowClient(WorkloadHosts world, WorkloadGroup group) {
+        SessionRules sessions = SessionRules.STANDARD;
+        SessionRules lasting = new SessionRules(
+                Duration.ofHours(1).toMillis(), sessions.window(), sessions.sessionsMax(), sessions.resultBytesMax());
+        RemoteClient.Pace pace = new RemoteClient.Pace(5_000_000, 500_000, lasting);
+        return new RemoteClient(
+                world, group.load, group.checker.id, pace, world.random.split(), RemoteClient.FIRST_ID) {
+            @Override
+            boolean mayCall() {
+                return true;
+            }
+
+            @Override
+            void recordCall(Load.Call call, boolean isRead) {
+                group.recordCall(call, isRead);
+            }
+
+            @Override
+            Consistency consistency(long call) {
+                return Consistency.LINEARIZABLE;
+            }
+        };
+    }
+}
