@@ -12,6 +12,7 @@ import dev.multipaxos.wire.peer.ControlMessage;
 import dev.multipaxos.wire.peer.Envelope;
 import dev.multipaxos.wire.peer.PeerCodec;
 import dev.multipaxos.wire.peer.PeerFrames;
+import dev.multipaxos.runtime.snapshot.SnapshotShortcut;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -33,6 +34,9 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
      * fiftyfold, so the delay takes at most 0.6 s of simulated time.
      */
     private static final long REPAIR_MICROS = 1_200_000;
+
+    /** A catch-up may wait a second for a shortcut. The bounds of liveness allow for this much of that time. */
+    private static final Duration SHORTCUTS_MAX = Duration.ofNanos(5 * SnapshotShortcut.PAUSE_NANOS_MAX);
 
     /** A node with a higher priority waits for the pause between transfers, according to the guide. */
     private static final Duration TRANSFER_PAUSE_MAX = Duration.ofMinutes(10);
@@ -372,29 +376,13 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
             healed.remove(gone);
             stopPermanently(gone);
         });
-        // A call may fail because its session has expired, so retry. A node retries only after its calls have ended,
-        // because further commands would outdate the snapshots that slow transfers bring to the lagging nodes.
-        Duration deadline = Duration.ofNanos(1_000 * bound);
-        long[] retryAt = {now()};
-        List<SimulatedNode> proposing = new ArrayList<>(healed);
-        List<SimulatedNode> reading = new ArrayList<>(healed);
+        HealedCalls calls = new HealedCalls(clients, healed, 20 * electionMicros, bound);
         await(
                 bound,
                 "liveness: in a healed cluster, all nodes execute a command from every member,"
                         + " and every member serves a read",
                 healed,
-                () -> {
-                    if (now() >= retryAt[0]) {
-                        retryAt[0] = now() + 20 * electionMicros;
-                        List<SimulatedNode> readers = clients.withoutCalls(reading);
-                        clients.withoutCalls(proposing)
-                                .forEach(node -> clients.propose(node, deadline, () -> proposing.remove(node)));
-                        readers.forEach(node -> clients.read(node, deadline, () -> reading.remove(node)));
-                    }
-                    return proposing.isEmpty()
-                            && reading.isEmpty()
-                            && healed.stream().allMatch(SimulatedNode::isCaughtUp);
-                });
+                () -> calls.areServed(now()));
         await(bound, "liveness: a healed cluster responds to every remote client", healed, clients::areServed);
         long repairedBy = now() + bound + REPAIR_MICROS;
         await(
@@ -454,15 +442,20 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
         SessionModel sessions = invariantChecker.sessions();
         long waitsBefore = sessions.waitsForRoom();
         long evictionMicros = onSlowestClock(Duration.ofMillis(sessions.silentMillis()), healed);
+        long shortcutMicrosMax = onSlowestClock(SHORTCUTS_MAX, healed);
+        long shortcutMicros = 0;
         while (!reached.getAsBoolean()) {
             // The results of a crashed caller fill the session table until that caller counts as silent.
             long late = now() - start - bound - (sessions.waitsForRoom() > waitsBefore ? evictionMicros : 0);
-            if (late > 0 && healed.stream().noneMatch(node -> late <= node.shortcutPauseMicros(start))) {
+            if (late > Math.min(shortcutMicros, shortcutMicrosMax)) {
                 String state = healed.toString();
                 throw new AssertionError(
                         what + " within " + bound / 1_000 + " ms" + lateOrNever(start, reached) + ": " + state);
             }
+            boolean awaitsShortcut = healed.stream().anyMatch(SimulatedNode::awaitsShortcut);
+            long before = now();
             step();
+            shortcutMicros += awaitsShortcut ? now() - before : 0;
         }
     }
 

@@ -243,10 +243,9 @@ final class SimulatedNode extends SimulatedProcess {
         }
     }
 
-    /** {@return for how long after this time the node may drop the log, because it has asked for a shortcut} */
-    long shortcutPauseMicros(long sinceMicros) {
-        return Math.min(
-                Math.max(0, shortcutPauseEndMicros - sinceMicros), clock.micros(SnapshotShortcut.PAUSE_NANOS_MAX));
+    /** {@return whether the node may be dropping the log, because it has asked for a shortcut} */
+    boolean awaitsShortcut() {
+        return simulation.now() < shortcutPauseEndMicros;
     }
 
     @Override

@@ -8,8 +8,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -24,23 +26,27 @@ class LivenessCheckTest {
     private static final int RETRY_ELECTIONS = 20;
 
     private static final Pattern ELECTION_TICKS = Pattern.compile("electionTicks=(\\d+)");
+    private static final Pattern NODE = Pattern.compile("node (\\d+)");
     private static final Pattern ENDED = Pattern.compile("call (\\d+) ended");
 
     /** Each further command would outdate the snapshot that a lagging node is fetching. */
     @Test
-    void a_call_that_waits_for_a_slow_transfer_is_not_given_up_and_repeated() {
+    void a_node_that_waits_for_a_slow_transfer_is_not_called_again_until_it_has_caught_up() {
         List<String> outcomes = LongStream.range(1, 500)
                 .mapToObj(seed -> new Simulation(seed, SimulationConfig.parse("faults=-NEW_MEMBERS")))
                 .filter(run -> run.describe().contains("theme=" + ScenarioProfile.TRANSFERS))
                 .map(LivenessCheckTest::outcomesIfSlow)
-                .filter(some -> !some.isEmpty())
+                .filter(some -> some.stream().anyMatch(outcome -> outcome.contains("deadline")))
                 .findFirst()
                 .orElseThrow();
 
-        assertThat(outcomes).noneMatch(outcome -> outcome.contains("deadline"));
+        Map<Long, Long> expiredByNode = outcomes.stream()
+                .filter(outcome -> outcome.contains("deadline"))
+                .collect(Collectors.groupingBy(outcome -> numberIn(outcome, NODE), Collectors.counting()));
+        assertThat(expiredByNode.values()).as("only the first command and read").isNotEmpty().allMatch(calls -> calls <= 2);
     }
 
-    /** {@return the outcomes of the calls that begin after the healing; none unless they outlast two retry intervals} */
+    /** {@return the outcomes of the calls that begin after the healing; none unless they outlast four retry intervals} */
     private static List<String> outcomesIfSlow(Simulation run) {
         Clients clients = ((NodeSimulation) run.cluster()).clients();
         long[] healedAt = {-1};
@@ -58,7 +64,7 @@ class LivenessCheckTest {
         });
         run.run(EVENTS);
         ends.removeIf(end -> earlier.contains(numberIn(end.line(), ENDED)));
-        long slowAt = healedAt[0] + 2 * RETRY_ELECTIONS * numberIn(run.describe(), ELECTION_TICKS) * Swarm.TICK_MICROS;
+        long slowAt = healedAt[0] + 4 * RETRY_ELECTIONS * numberIn(run.describe(), ELECTION_TICKS) * Swarm.TICK_MICROS;
         return ends.stream().anyMatch(end -> end.micros() > slowAt)
                 ? ends.stream().map(Step::line).toList()
                 : List.of();
