@@ -43,7 +43,10 @@ class LivenessCheckTest {
         Map<Long, Long> expiredByNode = outcomes.stream()
                 .filter(outcome -> outcome.contains("deadline"))
                 .collect(Collectors.groupingBy(outcome -> numberIn(outcome, NODE), Collectors.counting()));
-        assertThat(expiredByNode.values()).as("only the first command and read").isNotEmpty().allMatch(calls -> calls <= 2);
+        assertThat(expiredByNode.values())
+                .as("only the first command and read")
+                .isNotEmpty()
+                .allMatch(calls -> calls <= 2);
     }
 
     /** {@return the outcomes of the calls that begin after the healing; none unless they outlast four retry intervals} */
