@@ -530,6 +530,7 @@ public final class Applier implements Job {
         leftOver = count == taken.size() ? null : taken.subList(count, taken.size());
         for (int i = 0; i < count && !stopping; i++) {
             taken.set(i, DONE).run(this);
+            onReturned();
             // a query or callback may have left the interrupt flag set; the next file I/O would then close the file
             Thread.interrupted();
         }
@@ -542,8 +543,13 @@ public final class Applier implements Job {
             mailbox.poke();
         }
         if (hasWatches) { // watches run last, so that they do not delay commands
-            watches.reevaluate(at());
+            watches.reevaluate(at(), this::onReturned);
         }
+    }
+
+    /** Application code that returns does not hang, however many queries wait behind it. */
+    private void onReturned() {
+        stall.onProgress(nanoTime.getAsLong());
     }
 
     private void onExecute(long slot, Value value, long queuedNanos) {
@@ -594,6 +600,7 @@ public final class Applier implements Job {
     private void runWaiting() {
         while (!waiting.isEmpty() && waiting.peek().slot() <= executed) {
             runRead(waiting.remove());
+            onReturned();
         }
     }
 

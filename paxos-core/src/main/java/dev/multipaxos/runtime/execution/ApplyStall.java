@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.execution;
 
 /**
- * Measures for how long a state machine has finished no command. Status, health and fitness all read this measurement.
+ * Measures for how long a state machine has not returned. Status, health and fitness all read this measurement.
  * It consists of timestamps, so nothing has to sample it, and a hung apply thread cannot hide its own state.
  *
  * <p>The event loop calls {@link #onQueued}, and the apply thread reports the other events. Any thread may read.
@@ -39,7 +39,7 @@ public final class ApplyStall {
         runningSinceNanos = 0;
     }
 
-    /** Reports that a slot begins, or that some of its commands are finished. */
+    /** Reports that a slot begins, or that some commands, a query or another task have returned. */
     public void onProgress(long nowNanos) {
         progressNanos = nowNanos | 1;
     }

@@ -69,8 +69,10 @@ public final class Watches {
     /**
      * Runs the queries whose results may have changed since the last call. Each query runs once, however many commands
      * were executed.
+     *
+     * @param afterEach runs whenever a query has returned
      */
-    void reevaluate(StateMachine.Context at) {
+    void reevaluate(StateMachine.Context at, Runnable afterEach) {
         if (!allChanged && changed.isEmpty()) {
             return;
         }
@@ -85,6 +87,7 @@ public final class Watches {
                     remove(topic, query);
                 }
                 InterruptFlag.clear();
+                afterEach.run();
             }
         }
     }

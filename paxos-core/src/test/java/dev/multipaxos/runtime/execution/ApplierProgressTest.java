@@ -27,9 +27,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which components are notified of an executed slot, and when. */
 class ApplierProgressTest {
+    private static final long SECOND = 1_000_000_000;
 
     /** Records the notifications that it receives. */
     private final class RecordingSink implements CompletionSink, NodeMeter {
@@ -163,9 +166,51 @@ class ApplierProgressTest {
 
         nowNanos += 10; // The slots now wait for a thread.
         assertThat(stall.runningNanos(nowNanos)).isZero();
-        assertThat(stall.waitingNanos(nowNanos)).isEqualTo(30);
+        assertThat(stall.waitingNanos(nowNanos))
+                .as("since the task has returned")
+                .isEqualTo(10);
         work();
         assertThat(stall.waitingNanos(nowNanos + 1_000)).isZero();
+    }
+
+    /** Takes a second, and records the stall at its end. */
+    private boolean takeSecond(List<Long> stalls) {
+        nowNanos += SECOND;
+        stalls.add(Math.max(apply.stall().runningNanos(nowNanos), apply.stall().waitingNanos(nowNanos)));
+        return true;
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, 1})
+    void a_queue_of_quick_reads_is_no_stall(long awaitedSlot) {
+        List<Long> stalls = new ArrayList<>();
+        RequestBudget budget = new RequestBudget(10, 0);
+        for (int i = 0; i < 10; i++) {
+            assertThat(budget.enter(1, 0)).isTrue();
+            Freshness freshness = Freshness.of(Consistency.LINEARIZABLE);
+            apply.read(
+                    awaitedSlot,
+                    new ReadCall<>(budget, freshness, at -> takeSecond(stalls), Long.MAX_VALUE),
+                    () -> true);
+        }
+        execute(1, 2);
+
+        work();
+
+        assertThat(stalls).hasSize(10).containsOnly(SECOND);
+    }
+
+    @Test
+    void many_quick_watches_are_no_stall() {
+        List<Long> stalls = new ArrayList<>();
+        for (int i = 0; i < 10; i++) {
+            apply.watch(at -> takeSecond(stalls));
+        }
+        apply.run(() -> witness.watches().changed(null));
+
+        work();
+
+        assertThat(stalls).hasSize(20).containsOnly(SECOND);
     }
 
     @Test
