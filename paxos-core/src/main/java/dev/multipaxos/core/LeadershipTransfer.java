@@ -96,12 +96,17 @@ final class LeadershipTransfer {
 
     /**
      * Selects the most up-to-date eligible member as the successor. The member must have responded since the last
-     * heartbeat, and must lag by fewer than α ({@link Parameters#alpha}) slots.
+     * heartbeat, and must lag by fewer than α ({@link Parameters#alpha}) slots. A leader that is still fetching chosen
+     * values does not wait for its pending slots, which its successor then recovers.
      *
      * @return the successor's id, or 0 if no successor can be selected yet
      */
     int selectSuccessor() {
-        if (!isInProgress() || !proposer.isRecovered() || proposer.slotIn() > learner.chosenUpTo() + 1) {
+        if (!isInProgress()) {
+            return 0;
+        }
+        boolean hasPending = !proposer.isRecovered() || proposer.slotIn() > learner.chosenUpTo() + 1;
+        if (hasPending && catchUp.known() <= learner.chosenUpTo()) {
             return 0;
         }
         int selectSuccessor = 0;

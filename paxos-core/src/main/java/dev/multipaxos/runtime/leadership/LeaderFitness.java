@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.leadership;
 
 import dev.multipaxos.Slowdown;
 import dev.multipaxos.Slowdown.Cause;
+import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.leadership.FitnessRules.Candidate;
 import dev.multipaxos.runtime.loop.Deadlines;
@@ -19,8 +20,9 @@ import org.slf4j.Logger;
 
 /**
  * Makes a leader transfer its leadership to a member that is clearly better ({@code docs/decisions/0080}). A leader
- * that hangs leaves after one window. A leader that is slow or distant leaves once the same member has been better in
- * several consecutive windows. The leader never steps down without a successor. Owned by the event loop.
+ * that hangs, or has not applied the slots of earlier terms, leaves after one window. A leader that is slow or distant
+ * leaves once the same member has been better in several consecutive windows. The leader never steps down without a
+ * successor. Owned by the event loop.
  */
 public final class LeaderFitness implements Deadlines.Task {
 
@@ -54,6 +56,10 @@ public final class LeaderFitness implements Deadlines.Task {
     private long checkedUpTo;
     private long requestedNanos;
     private long overtakenNanos; // For how long another member has been past the slot at which this member is stuck.
+
+    private Ballot term = Ballot.ZERO; // The last ballot with which this member was seen to lead.
+    private long termNanos;
+    private long inheritedUpTo; // The slots that were known to be chosen when that term began.
 
     private long comparedNanos;
     private @Nullable Comparison comparison;
@@ -133,7 +139,9 @@ public final class LeaderFitness implements Deadlines.Task {
         if (!replica.isLeader()) {
             overtakenNanos = 0;
             comparison = null;
-        } else if (!replica.isHandingOver() && !leavesBecauseOfHang(elapsedNanos, nowNanos)) {
+        } else if (!replica.isHandingOver()
+                && !leavesBecauseOfBacklog(nowNanos)
+                && !leavesBecauseOfHang(elapsedNanos, nowNanos)) {
             compare(nowNanos);
             leaveIfWorse(nowNanos);
         }
@@ -151,6 +159,36 @@ public final class LeaderFitness implements Deadlines.Task {
     /** {@return whether the state machine has stalled, so that a leader must stay awake} */
     private boolean isStalled() {
         return reports.stallNanos() >= rules.periodNanos();
+    }
+
+    // ---- the slots of earlier terms
+
+    /** An election does not consider how far a member is behind, and commands wait until the winner has caught up. */
+    private boolean leavesBecauseOfBacklog(long nowNanos) {
+        if (!term.equals(replica.ballot())) {
+            term = replica.ballot();
+            termNanos = nowNanos;
+            inheritedUpTo = replica.knownUpTo();
+        }
+        if (replica.slotOut() > inheritedUpTo) {
+            return false;
+        }
+        timer.poll();
+        long behindNanos = nowNanos - termNanos;
+        if (reports.isHosted() && Math.min(behindNanos, nowNanos - requestedNanos) >= rules.periodNanos()) {
+            request(nowNanos);
+        }
+        if (behindNanos < rules.windowNanos() || !transfers.allowsForHang(behindNanos, rules.windowNanos(), nowNanos)) {
+            return false;
+        }
+        List<Integer> ahead = successors(nowNanos).stream()
+                .filter(other -> rules.isReady(other) && other.apply().executedUpTo() >= inheritedUpTo)
+                .map(Candidate::member)
+                .toList();
+        if (!ahead.isEmpty()) {
+            transfer(SlowdownText.backlog(reports, reports.own(), inheritedUpTo), ahead, nowNanos);
+        }
+        return !ahead.isEmpty();
     }
 
     // ---- hangs
@@ -304,10 +342,14 @@ public final class LeaderFitness implements Deadlines.Task {
     }
 
     private void transfer(Slowdown why, List<Integer> better, long nowNanos) {
+        findings.accept(why);
+        transfer(why.detail(), better, nowNanos);
+    }
+
+    private void transfer(String why, List<Integer> better, long nowNanos) {
         reports.sendToAll(new Fitness.Purpose(false, false, false, false, transfers.count(nowNanos)));
         comparison = null;
-        findings.accept(why);
-        LOG.warn("node {} transfers its leadership: {}", reports.processOf(self), why.detail());
+        LOG.warn("node {} transfers its leadership: {}", reports.processOf(self), why);
         leadership.leadershipTransfers().transferToOneOf(better);
     }
 

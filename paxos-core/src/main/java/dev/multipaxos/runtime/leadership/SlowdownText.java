@@ -23,6 +23,11 @@ final class SlowdownText {
                                 + (one.apply().executedUpTo() + 1) + ", which another member has applied");
     }
 
+    static String backlog(FitnessReports reports, Candidate leader, long inheritedUpTo) {
+        return "member " + reports.processOf(leader.member()) + " was elected at slot " + inheritedUpTo
+                + ", and has applied only slot " + leader.apply().executedUpTo();
+    }
+
     static Slowdown worse(FitnessReports reports, Cause cause, Candidate one, Candidate better) {
         int member = reports.processOf(one.member());
         String other = ", but that of member " + reports.processOf(better.member()) + " only ";
