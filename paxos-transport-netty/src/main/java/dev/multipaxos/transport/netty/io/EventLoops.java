@@ -17,6 +17,7 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.ReflectiveChannelFactory;
 import io.netty.channel.ServerChannel;
+import io.netty.channel.ServerChannelRecvByteBufAllocator;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollEventLoopGroup;
 import io.netty.channel.epoll.EpollServerSocketChannel;
@@ -52,6 +53,9 @@ public final class EventLoops implements AutoCloseable {
 
     /** The architectures for which {@code netty-transport-native-epoll} has a native library. */
     private static final List<String> EPOLL_PROCESSORS = List.of("x86_64", "aarch_64", "riscv64");
+
+    /** Java NIO's default. Left alone, the native epoll of Netty 4.2 accepts one connection per turn of the loop. */
+    private static final int ACCEPTS_PER_TURN = 16;
 
     private final EventLoopGroup group;
     private final ChannelFactory<? extends Channel> sockets;
@@ -193,6 +197,7 @@ public final class EventLoops implements AutoCloseable {
         };
     }
 
+    @SuppressWarnings("deprecation") // Netty 4.1 has only this name for the option of the allocator.
     public ServerBootstrap server(ChannelHandler forAccepted) {
         return new ServerBootstrap()
                 .group(group)
@@ -200,6 +205,11 @@ public final class EventLoops implements AutoCloseable {
                 .option(ChannelOption.SO_REUSEADDR, true)
                 // After a failover, all clients connect at once. The kernel lowers this value to its own maximum.
                 .option(ChannelOption.SO_BACKLOG, Limits.SESSIONS_MAX)
+                .option(
+                        ChannelOption.RCVBUF_ALLOCATOR,
+                        new ServerChannelRecvByteBufAllocator()
+                                .respectMaybeMoreData(false)
+                                .maxMessagesPerRead(ACCEPTS_PER_TURN))
                 .childOption(ChannelOption.ALLOCATOR, allocator)
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)

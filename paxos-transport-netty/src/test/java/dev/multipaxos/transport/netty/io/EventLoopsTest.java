@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.Arrays;
@@ -23,6 +24,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.event.Level;
 
 @Timeout(60)
@@ -134,6 +137,51 @@ class EventLoopsTest {
             assertThat(dialled.config().getOption(ChannelOption.TCP_NODELAY)).isTrue();
             assertThat(accepted.join().config().getOption(ChannelOption.TCP_NODELAY))
                     .isTrue();
+        }
+    }
+
+    /** A busy member has few turns, and after a failover all clients connect at once. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void one_turn_accepts_many_waiting_connections(boolean nativeEpoll) throws IOException {
+        int waiting = 8;
+        CompletableFuture<Integer> firstTurn = new CompletableFuture<>();
+        CompletableFuture<Boolean> busy = new CompletableFuture<>();
+        CompletableFuture<Boolean> dialled = new CompletableFuture<>();
+        try (EventLoops loops = new EventLoops(1, nativeEpoll, false, "accepting", Level.DEBUG)) {
+            Channel listener = loops.server(new ChannelInboundHandlerAdapter())
+                    .handler(new ChannelInboundHandlerAdapter() {
+                        private int accepted;
+
+                        @Override
+                        public void channelRead(ChannelHandlerContext context, Object connection) {
+                            accepted++;
+                            ((Channel) connection).unsafe().closeForcibly();
+                        }
+
+                        @Override
+                        public void channelReadComplete(ChannelHandlerContext context) {
+                            firstTurn.complete(accepted);
+                        }
+                    })
+                    .bind(InetAddress.getLoopbackAddress(), 0)
+                    .syncUninterruptibly()
+                    .channel();
+            listener.eventLoop().execute(() -> {
+                busy.complete(true);
+                dialled.join();
+            });
+            busy.join();
+            try {
+                int port = ((InetSocketAddress) listener.localAddress()).getPort();
+                for (int i = 0; i < waiting; i++) {
+                    new Socket(InetAddress.getLoopbackAddress(), port).close();
+                }
+            } finally {
+                dialled.complete(true);
+            }
+
+            assertThat(firstTurn.join()).isEqualTo(waiting);
         }
     }
 
