@@ -16,7 +16,12 @@
   <properties>
     <test.reads>--add-reads dev.multipaxos.transport.netty=ch.qos.logback.classic,ch.qos.logback.core
       --add-exports dev.multipaxos/dev.multipaxos.runtime.config=dev.multipaxos.transport.netty
+      --add-exports dev.multipaxos/dev.multipaxos.runtime.execution=dev.multipaxos.transport.netty
       --add-exports dev.multipaxos/dev.multipaxos.runtime.group=dev.multipaxos.transport.netty
+      --add-exports dev.multipaxos/dev.multipaxos.runtime.host=dev.multipaxos.transport.netty
+      --add-exports dev.multipaxos/dev.multipaxos.runtime.host.catalog=dev.multipaxos.transport.netty
+      --add-exports dev.multipaxos/dev.multipaxos.runtime.host.journal=dev.multipaxos.transport.netty
+      --add-exports dev.multipaxos/dev.multipaxos.runtime.host.workers=dev.multipaxos.transport.netty
       --add-exports dev.multipaxos/dev.multipaxos.runtime.loop=dev.multipaxos.transport.netty
       --add-exports dev.multipaxos/dev.multipaxos.runtime.node=dev.multipaxos.transport.netty</test.reads>
     <!-- The JDK's cryptography is slow without the optimizing compiler. The thresholds limit that compiler to the hottest code. -->

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.transport.netty.SteppedClient.Kind;
+import dev.multipaxos.transport.netty.ManualClient.Kind;
 import dev.multipaxos.transport.netty.client.ClientCall;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

@@ -10,7 +10,7 @@ import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.transport.netty.SteppedClient.Kind;
+import dev.multipaxos.transport.netty.ManualClient.Kind;
 import dev.multipaxos.transport.netty.client.ClientCall;
 import dev.multipaxos.transport.netty.client.ClientWatch;
 import dev.multipaxos.transport.netty.io.MemorySocket;

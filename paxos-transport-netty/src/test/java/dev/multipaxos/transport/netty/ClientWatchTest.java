@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Watch;
-import dev.multipaxos.transport.netty.SteppedClient.Kind;
+import dev.multipaxos.transport.netty.ManualClient.Kind;
 import dev.multipaxos.wire.client.ClientMessage.Locate;
 import dev.multipaxos.wire.client.ClientMessage.Query;
 import java.util.ArrayList;

@@ -11,6 +11,7 @@ import dev.multipaxos.wire.CommandReader;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.Digest;
+import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.wire.RefusalTexts;
@@ -329,7 +330,7 @@ public final class ModelCluster {
                     Hello hello = new Hello.Member(
                             1,
                             clusterId,
-                            1,
+                            hosted ? BootstrapConfig.CATALOG : 1,
                             member,
                             0,
                             5,

@@ -3,7 +3,7 @@ package dev.multipaxos.transport.netty;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.transport.netty.SteppedClient.Kind;
+import dev.multipaxos.transport.netty.ManualClient.Kind;
 import dev.multipaxos.transport.netty.client.ClientCall;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.client.ClientMessage.Submit;

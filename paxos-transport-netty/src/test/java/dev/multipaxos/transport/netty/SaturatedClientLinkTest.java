@@ -5,7 +5,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.transport.netty.SteppedClient.Kind;
+import dev.multipaxos.transport.netty.ManualClient.Kind;
 import dev.multipaxos.transport.netty.client.ClientCall;
 import dev.multipaxos.wire.client.ClientMessage.Submit;
 import java.time.Duration;

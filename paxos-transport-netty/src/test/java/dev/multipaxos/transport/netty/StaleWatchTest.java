@@ -13,7 +13,7 @@ class StaleWatchTest extends LeakChecked {
 
     @ParameterizedTest
     @EnumSource
-    void watches_without_responses_cause_one_warning_and_unchanged_results_cause_none(SteppedClient.Kind kind) {
+    void watches_without_responses_cause_one_warning_and_unchanged_results_cause_none(ManualClient.Kind kind) {
         try (SteppedClient client = new SteppedClient(kind)) {
             List<Watch> watches = List.of(client.watch(result -> {}), client.watch(result -> {}));
             client.loop.runFor(Duration.ofMinutes(2));

@@ -120,7 +120,7 @@ public class ServerLink implements ServerConnection.Listener, ConnectionUser, Ro
     long notBeforeNanos;
 
     @Nullable
-    Long pausedSinceNanos; // the first pause on this connection since the last result
+    Long pausedSinceNanos; // the first of the latest series of pauses on this connection
 
     private @Nullable Long fullSinceNanos; // the first refusal for lack of room since the last result
     private @Nullable String lastError; // null if nothing has failed since the last result
@@ -248,7 +248,6 @@ public class ServerLink implements ServerConnection.Listener, ConnectionUser, Ro
         servers.progress();
         if (admitted != null) {
             lastError = null;
-            pausedSinceNanos = null;
             fullSinceNanos = null;
             runtime.foreignServers().onResult();
         }
@@ -261,8 +260,11 @@ public class ServerLink implements ServerConnection.Listener, ConnectionUser, Ro
             return; // All refusals that arrive during the same pause count as a single failure.
         }
         long pause = Math.max(PAUSE_NANOS_MIN, servers.pauseNanos());
+        // Results do not end a series, because a member without a leader still serves local reads.
+        if (pausedSinceNanos == null || now - notBeforeNanos > connector.retryNanos()) {
+            pausedSinceNanos = now;
+        }
         notBeforeNanos = now + pause;
-        pausedSinceNanos = pausedSinceNanos == null ? now : pausedSinceNanos;
         loop.schedule(() -> runtime.runTask(user::onReady), pause, TimeUnit.NANOSECONDS);
     }
 

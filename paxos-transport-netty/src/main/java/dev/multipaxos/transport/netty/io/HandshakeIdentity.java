@@ -19,6 +19,11 @@ public final class HandshakeIdentity {
         return decode(hello) instanceof Hello.Member member ? member.from() : 0;
     }
 
+    /** {@return a number that differs for each start of the sender, or 0 if the hello has none} */
+    public static long incarnation(Bytes hello) {
+        return decode(hello) instanceof Hello.Member member ? member.incarnationId() : 0;
+    }
+
     /** {@return the hello if it is a client's request for a particular member; otherwise null} */
     public static Hello.@Nullable Client forMember(Bytes hello) {
         return decode(hello) instanceof Hello.Client client && client.member() != 0 ? client : null;

@@ -5,8 +5,8 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.service.CallOptions;
+import dev.multipaxos.transport.netty.ManualClient.Kind;
 import dev.multipaxos.transport.netty.SteppedClient;
-import dev.multipaxos.transport.netty.SteppedClient.Kind;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Limits;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.transport.netty.ManualClient.Kind;
 import dev.multipaxos.transport.netty.ModelCluster;
 import dev.multipaxos.transport.netty.SteppedClient;
-import dev.multipaxos.transport.netty.SteppedClient.Kind;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import java.time.Duration;
 import java.util.ArrayList;

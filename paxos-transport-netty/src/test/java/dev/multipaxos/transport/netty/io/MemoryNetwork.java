@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +36,9 @@ public final class MemoryNetwork implements AutoCloseable {
 
     /** The listeners by port. Other ports refuse connections. */
     public final Map<Integer, Function<MemorySocket, MemorySocket.Remote>> listeners = new HashMap<>();
+
+    /** The ports to which an attempt to connect times out. */
+    public IntPredicate dropsPacketsOf = port -> false;
 
     /** The time of each connection attempt. */
     public final List<Duration> attempts = new ArrayList<>();

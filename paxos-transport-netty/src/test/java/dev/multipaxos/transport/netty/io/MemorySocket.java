@@ -1,5 +1,7 @@
 package dev.multipaxos.transport.netty.io;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.multipaxos.bytes.Bytes;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -10,12 +12,15 @@ import io.netty.channel.ChannelMetadata;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelPromise;
+import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.DefaultChannelConfig;
 import io.netty.channel.EventLoop;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.nio.channels.ClosedChannelException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -33,9 +38,10 @@ public final class MemorySocket extends AbstractChannel {
     private final ChannelConfig config = new DefaultChannelConfig(this) {
         @Override
         public <T> boolean setOption(ChannelOption<T> option, T value) {
-            return true;
+            return !option.equals(ChannelOption.CONNECT_TIMEOUT_MILLIS) || super.setOption(option, value);
         }
     };
+    private @Nullable ChannelPromise unanswered; // an attempt to connect whose packets are dropped
     private SocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
     private @Nullable Remote remote;
     private @Nullable Consumer<byte[]> pipe;
@@ -120,6 +126,11 @@ public final class MemorySocket extends AbstractChannel {
     }
 
     private void finishConnect(int port, ChannelPromise promise) {
+        if (open && network.dropsPacketsOf.test(port)) {
+            unanswered = promise;
+            network.loop.schedule(this::timeOut, config.getConnectTimeoutMillis(), TimeUnit.MILLISECONDS);
+            return;
+        }
         remote = open ? network.connect(port, this) : null;
         if (remote == null) {
             promise.tryFailure(new ConnectException("Connection refused"));
@@ -128,6 +139,11 @@ public final class MemorySocket extends AbstractChannel {
             promise.trySuccess();
             pipeline().fireChannelActive();
         }
+    }
+
+    private void timeOut() {
+        requireNonNull(unanswered).tryFailure(new ConnectTimeoutException("connection timed out"));
+        close();
     }
 
     @Override
@@ -160,6 +176,9 @@ public final class MemorySocket extends AbstractChannel {
     protected void doClose() {
         open = false;
         network.sockets.remove(this);
+        if (unanswered != null) {
+            unanswered.tryFailure(new ClosedChannelException());
+        }
     }
 
     @Override

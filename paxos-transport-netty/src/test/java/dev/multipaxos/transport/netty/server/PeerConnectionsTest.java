@@ -15,6 +15,10 @@ import dev.multipaxos.transport.netty.io.MemoryNetwork;
 import dev.multipaxos.transport.netty.io.MemorySocket;
 import dev.multipaxos.transport.netty.io.Resolver;
 import dev.multipaxos.transport.netty.io.WriteQueue;
+import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.peer.Hello;
+import dev.multipaxos.wire.peer.HelloCodec;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -41,6 +45,8 @@ class PeerConnectionsTest implements Transport.Receiver {
     private int handshakes;
     private int losses;
     private int silences;
+    private long incarnation = 1;
+    private final List<String> changes = new ArrayList<>(); // of the peer's reachability
 
     private final Peer peer = new Peer(
             new PeerLink.Shared(NettyOptions.defaults(), network.loops, new Resolver("unused"), this, null),
@@ -66,12 +72,32 @@ class PeerConnectionsTest implements Transport.Receiver {
             } else {
                 handshakes++;
                 sockets.put(frame.kind(), socket);
-                socket.deliver(Frame.HELLO, Bytes.utf8("node"), Bytes.EMPTY);
+                socket.deliver(Frame.HELLO, helloOfPeer(), Bytes.EMPTY);
                 socket.deliver(Frame.PONG, announcement, Bytes.EMPTY);
             }
         });
         peer.start();
         loop.runFor(ofSeconds(1));
+    }
+
+    private Bytes helloOfPeer() {
+        return HelloCodec.encode(new Hello.Member(
+                1,
+                77,
+                1,
+                PEER,
+                1,
+                5,
+                1,
+                0,
+                Bytes.EMPTY,
+                incarnation,
+                FeatureLevels.NONE,
+                "",
+                0,
+                Contact.Kind.STATE,
+                0,
+                ""));
     }
 
     private void send(int... lengths) {
@@ -135,6 +161,60 @@ class PeerConnectionsTest implements Transport.Receiver {
     }
 
     @Test
+    void the_peer_stays_connected_if_the_new_connection_works() {
+        silence(SHORT);
+
+        loop.runFor(ofSeconds(2));
+
+        assertThat(changes).containsExactly("connected");
+        assertThat(losses)
+                .as("one report at the close, and one once frames can be sent again")
+                .isEqualTo(2);
+    }
+
+    @Test
+    void a_peer_that_has_restarted_meanwhile_is_disconnected_and_connected_again() {
+        silence(SHORT);
+        incarnation++;
+
+        loop.runFor(ofSeconds(2));
+
+        assertThat(changes).containsExactly("connected", "disconnected", "connected");
+    }
+
+    @Test
+    void the_peer_is_disconnected_if_the_new_connection_is_refused() {
+        silence(SHORT);
+        network.listeners.clear();
+
+        loop.runFor(ofSeconds(2));
+
+        assertThat(changes).containsExactly("connected", "disconnected", "exited");
+    }
+
+    @Test
+    void the_peer_is_disconnected_if_the_new_connection_times_out() {
+        silence(SHORT);
+        network.dropsPacketsOf = port -> true;
+
+        loop.runFor(NettyOptions.defaults().handshakeDeadline().plusSeconds(2));
+
+        assertThat(changes).containsExactly("connected", "disconnected");
+    }
+
+    @Test
+    void a_peer_that_is_no_longer_wanted_during_the_replacement_is_disconnected() {
+        MemorySocket silent = silence(SHORT);
+        network.dropsPacketsOf = port -> true;
+        loop.runUntil(() -> !silent.isOpen(), ofSeconds(2));
+
+        peer.end();
+        loop.runFor(ofMillis(100));
+
+        assertThat(changes).containsExactly("connected", "disconnected");
+    }
+
+    @Test
     void a_slow_connection_stays_open_while_the_peer_reports_progress() {
         MemorySocket slow = silence(LONG);
 
@@ -184,10 +264,19 @@ class PeerConnectionsTest implements Transport.Receiver {
     }
 
     @Override
-    public void onPeerConnected(int node) {}
+    public void onPeerConnected(int node) {
+        changes.add("connected");
+    }
 
     @Override
-    public void onPeerDisconnected(int node) {}
+    public void onPeerDisconnected(int node) {
+        changes.add("disconnected");
+    }
+
+    @Override
+    public void onPeerExited(int node) {
+        changes.add("exited");
+    }
 
     @Override
     public void onClientClosed(long connection) {}

@@ -51,20 +51,20 @@ class SilentConnectionsTest {
         logger.setAdditive(true);
     }
 
-    private void callAll(MemoryCluster cluster, String command) {
+    private void callAll(MemoryCluster<MemoryMember> cluster, String command) {
         for (MemoryMember member : cluster.members) {
             calls.add(member.node.propose(command, DEADLINE));
             calls.add(member.node.read(Consistency.LINEARIZABLE, () -> member.machine.count, DEADLINE));
         }
     }
 
-    private void awaitCalls(MemoryCluster cluster, String what, Duration limit) throws Exception {
+    private void awaitCalls(MemoryCluster<MemoryMember> cluster, String what, Duration limit) throws Exception {
         cluster.await(what, limit, () -> calls.stream().allMatch(CompletableFuture::isDone));
         calls.forEach(CompletableFuture::join);
         calls.clear();
     }
 
-    private void warmUp(MemoryCluster cluster, String command) throws Exception {
+    private void warmUp(MemoryCluster<MemoryMember> cluster, String command) throws Exception {
         callAll(cluster, command);
         awaitCalls(cluster, "the first calls", DEADLINE);
     }
@@ -86,7 +86,7 @@ class SilentConnectionsTest {
     private void silenceEverySubset(boolean ordinary, boolean longFrames) throws Exception {
         String command = longFrames ? LONG : SHORT;
         for (int subset = 1; subset < 1 << 6; subset++) {
-            try (MemoryCluster cluster = new MemoryCluster(Timing.defaults(), Duration.ZERO)) {
+            try (MemoryCluster<MemoryMember> cluster = MemoryCluster.ofNodes(Timing.defaults(), Duration.ZERO)) {
                 warmUp(cluster, command);
                 for (MemoryCluster.Wire wire : cluster.wires) {
                     int bit = 2 * (wire.from - 1) + (wire.to == wire.from % 3 + 1 ? 0 : 1);
@@ -104,7 +104,8 @@ class SilentConnectionsTest {
     @CsvSource({"80, 500000, 4096", "300, 500000, 4096", "80, 100000, 500000", "300, 100000, 500000"})
     void full_and_slow_links_cause_no_reconnection_or_election(
             int roundTripMillis, int bytesPerSecond, int commandBytes) throws Exception {
-        try (MemoryCluster cluster = new MemoryCluster(Timing.defaults(), ofMillis(roundTripMillis))) {
+        try (MemoryCluster<MemoryMember> cluster =
+                MemoryCluster.ofNodes(Timing.defaults(), ofMillis(roundTripMillis))) {
             warmUp(cluster, SHORT);
             cluster.runFor(ofSeconds(2));
             Ballot ballot = cluster.leader().node.replica().promised();
@@ -125,7 +126,7 @@ class SilentConnectionsTest {
     @ParameterizedTest
     @CsvSource({"true, 1", "true, 2", "true, 10", "false, 1", "false, 2", "false, 10", "false, 30"})
     void a_pause_loses_no_call_and_logs_few_warnings(boolean pausesLeader, int seconds) throws Exception {
-        try (MemoryCluster cluster = new MemoryCluster(Timing.defaults(), Duration.ZERO)) {
+        try (MemoryCluster<MemoryMember> cluster = MemoryCluster.ofNodes(Timing.defaults(), Duration.ZERO)) {
             warmUp(cluster, LONG);
             MemoryMember paused = pausesLeader ? cluster.leader() : cluster.follower();
             callAll(cluster, LONG);
@@ -152,8 +153,8 @@ class SilentConnectionsTest {
 
     @Test
     void a_paused_leader_is_dialled_again_and_keeps_its_term_until_the_election_timeout() throws Exception {
-        try (MemoryCluster cluster =
-                new MemoryCluster(Timing.defaults().withElectionTimeout(ofSeconds(15)), Duration.ZERO)) {
+        try (MemoryCluster<MemoryMember> cluster =
+                MemoryCluster.ofNodes(Timing.defaults().withElectionTimeout(ofSeconds(15)), Duration.ZERO)) {
             warmUp(cluster, SHORT);
             MemoryMember leader = cluster.leader();
             Ballot ballot = leader.node.replica().promised();
@@ -175,7 +176,7 @@ class SilentConnectionsTest {
     @ValueSource(strings = {"sender", "receiver", "connections"})
     void a_snapshot_transfer_completes_although_a_part_of_its_path_stops(String stopped) throws Exception {
         int snapshotBytes = 8 << 20;
-        try (MemoryCluster cluster = new MemoryCluster(Timing.defaults(), Duration.ZERO)) {
+        try (MemoryCluster<MemoryMember> cluster = MemoryCluster.ofNodes(Timing.defaults(), Duration.ZERO)) {
             warmUp(cluster, SHORT);
             MemoryMember leader = cluster.leader();
             MemoryMember lagging = cluster.follower();
@@ -210,7 +211,7 @@ class SilentConnectionsTest {
         }
     }
 
-    private static long bulkBytes(MemoryCluster cluster) {
+    private static long bulkBytes(MemoryCluster<MemoryMember> cluster) {
         return cluster.wires.stream()
                 .filter(wire -> wire.hello == Frame.BULK_HELLO)
                 .mapToLong(wire -> wire.carriedBytes)

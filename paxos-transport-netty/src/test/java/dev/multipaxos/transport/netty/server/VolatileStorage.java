@@ -8,7 +8,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class VolatileStorage implements DurableStorage, SnapshotStore {
 
-    private record Entry(int kind, long from, long to, Bytes body) {}
+    private record Entry(int group, int kind, long from, long to, Bytes body) {}
 
     private record Stored(Id id, Bytes content) implements Reader {
         @Override
@@ -32,9 +34,9 @@ final class VolatileStorage implements DurableStorage, SnapshotStore {
     }
 
     private final List<Entry> entries = new ArrayList<>();
-    private @Nullable Stored snapshot;
+    private final Map<Integer, Stored> snapshots = new HashMap<>(); // by group
+    private final Map<Integer, Long> trimmedUpTo = new HashMap<>();
     private long position;
-    private long trimmedUpTo;
 
     @Override
     public Identity open(int node, Bytes bootstrapRecord) {
@@ -49,7 +51,7 @@ final class VolatileStorage implements DurableStorage, SnapshotStore {
         byte[] joined = Arrays.copyOf(head.toArray(), head.length() + body.length());
         System.arraycopy(body.array(), body.offset(), joined, head.length(), body.length());
         position += joined.length;
-        entries.add(new Entry(kind, from, to, Bytes.wrap(joined)));
+        entries.add(new Entry(group, kind, from, to, Bytes.wrap(joined)));
     }
 
     @Override
@@ -65,12 +67,12 @@ final class VolatileStorage implements DurableStorage, SnapshotStore {
 
     @Override
     public long read(int group, long from, long to, long maxBytes, RecordVisitor visitor) {
-        if (from <= trimmedUpTo) {
+        if (from <= trimmedUpTo(group)) {
             return from - 1;
         }
         try {
             for (Entry entry : entries) {
-                if (entry.to >= from && entry.from <= to) {
+                if (entry.group == group && entry.to >= from && entry.from <= to) {
                     visitor.record(group, entry.kind, entry.from, entry.to, entry.body);
                 }
             }
@@ -82,12 +84,12 @@ final class VolatileStorage implements DurableStorage, SnapshotStore {
 
     @Override
     public void trim(int group, long upTo, long restatedFrom, long keepBytes) {
-        trimmedUpTo = Math.max(trimmedUpTo, upTo);
+        trimmedUpTo.merge(group, upTo, Math::max);
     }
 
     @Override
     public long trimmedUpTo(int group) {
-        return trimmedUpTo;
+        return trimmedUpTo.getOrDefault(group, 0L);
     }
 
     @Override
@@ -114,7 +116,7 @@ final class VolatileStorage implements DurableStorage, SnapshotStore {
             @Override
             public Id commit() {
                 Id id = new Id(group, slot, out.size(), (int) checksum.getValue());
-                snapshot = new Stored(id, Bytes.wrap(out.toByteArray()));
+                snapshots.put(group, new Stored(id, Bytes.wrap(out.toByteArray())));
                 return id;
             }
 
@@ -125,6 +127,7 @@ final class VolatileStorage implements DurableStorage, SnapshotStore {
 
     @Override
     public @Nullable Id latest(int group) {
+        Stored snapshot = snapshots.get(group);
         return snapshot == null ? null : snapshot.id;
     }
 
@@ -135,7 +138,7 @@ final class VolatileStorage implements DurableStorage, SnapshotStore {
 
     @Override
     public @Nullable Reader open(Id id) {
-        return id.equals(latest(id.group())) ? snapshot : null;
+        return id.equals(latest(id.group())) ? snapshots.get(id.group()) : null;
     }
 
     @Override

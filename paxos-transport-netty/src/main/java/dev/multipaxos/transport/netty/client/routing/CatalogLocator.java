@@ -58,11 +58,16 @@ final class CatalogLocator implements Locator, Route {
     private long locateRequest;
     private int tried;
 
+    /** The host that has got the latest read that was meant for the leader; 0 if none has. */
+    private int readHost;
+
     /** The leader according to the last refusal or announcement; 0 after a successful response. */
     private int reportedLeader;
 
     /** The id of the locate request that asks a silent host whether it still leads; 0 if there is none. */
     private long probeRequest;
+
+    private long probedNanos;
 
     /**
      * Identifies the calls that were queued before the locate request was sent. For calls that were queued later, the
@@ -164,6 +169,7 @@ final class CatalogLocator implements Locator, Route {
         }
         endProbe();
         probeRequest = cluster.beginLocate(this);
+        probedNanos = connector.nanoTime();
         return cluster.offer(host, new ClientMessage.Locate(probeRequest, name));
     }
 
@@ -212,8 +218,12 @@ final class CatalogLocator implements Locator, Route {
         stopped.remove(from);
         if (response.presence() == Presence.RUNS) {
             tracksSessions = response.observesSessionEnd();
-            host = cluster.connected().contains(response.leader()) ? response.leader() : from;
-            tried = host;
+            if (cluster.connected().contains(response.leader())) {
+                switchToLeader(response.leader());
+            } else {
+                host = from;
+                tried = from;
+            }
         } else if (response.presence() == Presence.STOPPED) {
             onStopped(from);
         } else {
@@ -304,9 +314,17 @@ final class CatalogLocator implements Locator, Route {
         } else {
             tryAnotherHost("host " + from + " reports that host " + leader + " is the leader");
             if ((failures + 1) % ANY_HOST_EVERY != 0) { // Two hosts may each report the other as the leader.
-                host = leader;
-                tried = leader;
+                switchToLeader(leader);
             }
+        }
+    }
+
+    /** Reads that a follower has accepted meanwhile go to the leader too, because that follower may be far behind. */
+    private void switchToLeader(int leader) {
+        host = leader;
+        tried = leader;
+        if (readHost != leader) {
+            calls.queries().onLost();
         }
     }
 
@@ -359,6 +377,7 @@ final class CatalogLocator implements Locator, Route {
 
     @Override
     public boolean offer(ClientMessage message) {
+        readHost = message instanceof ClientMessage.Query ? host : readHost;
         return offer(host, message);
     }
 
@@ -422,6 +441,9 @@ final class CatalogLocator implements Locator, Route {
     @Override
     public void onLeaderTimeout(long silentNanos) {
         timeouts++;
+        if (probeRequest != 0) {
+            cluster.replaceIfSilent(host, probedNanos);
+        }
         leave(
                 host != 0
                         ? "it does not respond"

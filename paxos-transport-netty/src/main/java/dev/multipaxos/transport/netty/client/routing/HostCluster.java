@@ -138,6 +138,15 @@ public final class HostCluster implements ClientRuntime.Cluster {
         return to == null ? null : to.link.activity();
     }
 
+    /** Replaces the connection to a host if nothing has arrived since a time. Another host may relay the next one. */
+    void replaceIfSilent(int host, long sinceNanos) {
+        Link to = links.get(host);
+        ConnectionActivity activity = activity(host);
+        if (to != null && activity != null && activity.heardNanos() - sinceNanos <= 0) {
+            to.link.failed("it does not respond");
+        }
+    }
+
     /** Queues a frame. Returns false if the host is not connected or its queue is full. */
     boolean offer(int host, ClientMessage message) {
         Link to = links.get(host);

@@ -1,0 +1,188 @@
+package dev.multipaxos.transport.netty.server;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Consistency;
+import dev.multipaxos.Timing;
+import dev.multipaxos.transport.netty.ManualClient;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests that a healthy majority serves a command and a linearizable read within three seconds of a lasting fault. The
+ * members and clients have default settings and their real connections, and run in simulated time. {@code
+ * -Dmajority.cases=REGEX} selects cases by the names that a failure prints.
+ */
+class HealthyMajorityTest {
+    private static final Duration BOUND = ofSeconds(3);
+    private static final Duration TRAFFIC_INTERVAL = ofMillis(50);
+    private static final int SAMPLE_SIZE = 40;
+
+    enum Caller {
+        NODE,
+        HOST,
+        PAXOS_CLIENT,
+        HOST_CLIENT
+    }
+
+    /** The caller's other calls. */
+    enum Traffic {
+        NONE,
+        LOCAL_READS,
+        LINEARIZABLE_READS,
+        WATCH
+    }
+
+    /** A member other than the victim. If it is behind, the cluster has five members, so that a majority is not. */
+    enum Further {
+        UP_TO_DATE,
+        WITNESS,
+        LACKS_LOG,
+        HAS_NOT_APPLIED
+    }
+
+    enum Victim {
+        LEADER,
+        FOLLOWER
+    }
+
+    private record Case(Caller caller, Traffic traffic, Victim victim, Outage outage, Further further) {
+        boolean hasClient() {
+            return caller == Caller.PAXOS_CLIENT || caller == Caller.HOST_CLIENT;
+        }
+
+        boolean hasLag() {
+            return further == Further.LACKS_LOG || further == Further.HAS_NOT_APPLIED;
+        }
+
+        @Override
+        public String toString() {
+            return caller + "-" + traffic + "-" + victim + "-" + outage + "-" + further;
+        }
+    }
+
+    @Test
+    void local_reads_do_not_keep_a_client_with_a_leader_that_has_lost_its_majority() {
+        run(List.of(new Case(
+                Caller.PAXOS_CLIENT, Traffic.LOCAL_READS, Victim.LEADER, Outage.CUT_FROM_MEMBERS, Further.UP_TO_DATE)));
+    }
+
+    @Test
+    void a_host_client_that_is_cut_off_from_the_leader_reaches_it_through_another_host() {
+        run(List.of(new Case(
+                Caller.HOST_CLIENT, Traffic.NONE, Victim.LEADER, Outage.CUT_FROM_CLIENTS, Further.UP_TO_DATE)));
+    }
+
+    /** The client asks the members in turn while it has no connection to the leader. */
+    @Test
+    void a_read_does_not_stay_with_a_lagging_host_once_the_leader_is_reached() {
+        run(List.of(
+                new Case(Caller.HOST_CLIENT, Traffic.NONE, Victim.LEADER, Outage.CUT_FROM_CLIENTS, Further.LACKS_LOG)));
+    }
+
+    @Test
+    @Tag("slow")
+    void a_sample_of_the_callers_is_served_within_three_seconds() {
+        List<Case> cases = matrix();
+        Collections.shuffle(cases, new Random(1));
+        run(cases.subList(0, Math.min(SAMPLE_SIZE, cases.size())));
+    }
+
+    @Test
+    @Tag("extended")
+    void every_caller_is_served_within_three_seconds() {
+        run(matrix());
+    }
+
+    private static List<Case> matrix() {
+        List<Case> cases = new ArrayList<>();
+        for (Caller caller : Caller.values()) {
+            for (Traffic traffic : Traffic.values()) {
+                for (Victim victim : Victim.values()) {
+                    for (Outage outage : Outage.values()) {
+                        for (Further further : Further.values()) {
+                            cases.add(new Case(caller, traffic, victim, outage, further));
+                        }
+                    }
+                }
+            }
+        }
+        // A watch at a member uses no connection.
+        cases.removeIf(
+                one -> !one.hasClient() && (one.traffic == Traffic.WATCH || one.outage == Outage.CUT_FROM_CLIENTS));
+        Pattern selected = Pattern.compile(System.getProperty("majority.cases", ""));
+        cases.removeIf(one -> !selected.matcher(one.toString()).find());
+        return cases;
+    }
+
+    private static void run(List<Case> cases) {
+        List<String> failures = new ArrayList<>();
+        for (Case one : cases) {
+            try {
+                Duration took = timeToServe(one);
+                if (took.compareTo(BOUND) > 0) {
+                    failures.add(one + ": waited " + took.toMillis() + " ms");
+                }
+            } catch (Exception | AssertionError e) {
+                failures.add(one + ": " + e);
+            }
+        }
+        assertThat(cases).isNotEmpty();
+        assertThat(failures).isEmpty();
+    }
+
+    /** {@return the time from the fault until both calls have succeeded, or a multiple of the bound if they have not} */
+    private static Duration timeToServe(Case one) throws Exception {
+        boolean hasHosts = one.caller == Caller.HOST || one.caller == Caller.HOST_CLIENT;
+        MemoryCluster.Setup setup = new MemoryCluster.Setup(
+                one.hasLag() ? 5 : 3, one.further == Further.WITNESS ? 3 : 0, Timing.defaults());
+        try (MemoryCluster<?> cluster = MemoryCluster.start(hasHosts, setup)) {
+            cluster.runFor(ofSeconds(1));
+            if (one.hasLag()) {
+                Lag.valueOf(one.further.name())
+                        .cause(cluster, cluster.followers().get(3));
+            }
+            MemoryServer leader = cluster.leader();
+            MemoryServer follower = cluster.followers().get(0);
+            MemoryCaller caller = switch (one.caller) {
+                case NODE, HOST -> MemoryCaller.at(one.victim == Victim.LEADER ? follower : leader);
+                case PAXOS_CLIENT -> MemoryCaller.through(ManualClient.Kind.PAXOS_CLIENT, cluster);
+                case HOST_CLIENT -> MemoryCaller.through(ManualClient.Kind.HOST_CLIENT, cluster);
+            };
+            cluster.await("the first command", ofSeconds(10), caller.propose("x")::isDone);
+            if (one.traffic == Traffic.WATCH) {
+                caller.watch();
+            }
+            passInterval(cluster, caller, one.traffic);
+
+            one.outage.strike(cluster, one.victim == Victim.LEADER ? leader : follower);
+            CompletableFuture<?> calls =
+                    CompletableFuture.allOf(caller.propose("x"), caller.read(Consistency.LINEARIZABLE));
+
+            Duration took = Duration.ZERO;
+            while (!calls.isDone() && took.compareTo(BOUND.multipliedBy(4)) < 0) {
+                passInterval(cluster, caller, one.traffic);
+                took = took.plus(TRAFFIC_INTERVAL);
+            }
+            assertThat(calls).isNotCompletedExceptionally();
+            return took;
+        }
+    }
+
+    private static void passInterval(MemoryCluster<?> cluster, MemoryCaller caller, Traffic traffic) throws Exception {
+        if (traffic == Traffic.LOCAL_READS || traffic == Traffic.LINEARIZABLE_READS) {
+            CompletableFuture<?> unused =
+                    caller.read(traffic == Traffic.LOCAL_READS ? Consistency.LOCAL : Consistency.LINEARIZABLE);
+        }
+        cluster.runFor(TRAFFIC_INTERVAL);
+    }
+}
