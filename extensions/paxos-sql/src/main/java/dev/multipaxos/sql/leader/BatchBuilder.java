@@ -186,6 +186,10 @@ final class BatchBuilder {
         Step step = waiter.pending;
         if (step == null || waiter.wasSuspended) {
             return;
+        } else if (step.isCallerSilent() && !step.isCancelled()) {
+            queue.end(
+                    waiter, Step.LOST); // It would hold the lock until its timeout. If its caller returns, it replays.
+            return;
         }
         Transaction next = queue.next();
         Transaction blocker = holder == null && next != null && next.wasSuspended ? next : holding();

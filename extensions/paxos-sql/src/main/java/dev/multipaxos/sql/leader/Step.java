@@ -28,6 +28,7 @@ public final class Step {
     volatile @Nullable StallClock stalls; // null until the step is submitted
     private final CompletableFuture<Response> response = new CompletableFuture<>();
     private volatile boolean cancelled;
+    private volatile boolean isCallerSilent;
     private volatile @Nullable Batch batch;
 
     /**
@@ -60,6 +61,15 @@ public final class Step {
     /** Stops the step if it is waiting for the lock or running a statement. */
     public void cancel() {
         cancelled = true;
+    }
+
+    /** Sets whether the caller has stopped asking for the response. The step then does not wait for the lock. */
+    public void setCallerSilent(boolean isSilent) {
+        isCallerSilent = isSilent;
+    }
+
+    boolean isCallerSilent() {
+        return isCallerSilent;
     }
 
     boolean isCancelled() {

@@ -48,6 +48,11 @@ final class CallServer implements AutoCloseable {
     private static final long TIMEOUT_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long KEEP_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final long KEEP_LARGE_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /** A caller that has not polled for this long loses its place in the queue for the lock. */
+    private static final long SILENT_NANOS = TimeUnit.SECONDS.toNanos(2);
+    /** Once a call has waited this long for the cluster, a member that does not lead redirects its polls. */
+    private static final long STALLED_MILLIS = 1_000;
+
     private static final int PART_BYTES = 512 << 10;
     private static final long UPLOAD_BYTES_MAX =
             Math.max(SqlLimits.REQUEST_BYTES, Runtime.getRuntime().maxMemory() / 4);
@@ -89,7 +94,7 @@ final class CallServer implements AutoCloseable {
 
     void serve(Call call, RequestService.Responder<Reply> responder) {
         Caller known = callers.get(call.getCaller());
-        boolean continues = call.getServer() == id && known != null && known.has(call.getNumber());
+        boolean continues = call.getServer() == id && known != null && known.advances(call.getNumber());
         if (responder.disconnected().isDone() || (!continues && !call.getAnyMember() && !link.isLeader())) {
             responder.redirect();
         } else if (call.getServer() != id) {
@@ -153,13 +158,15 @@ final class CallServer implements AutoCloseable {
         private boolean started;
         private boolean removed;
         private Runnable cancel = () -> {};
+        private @Nullable Step step; // of the running call, if that is a write
         private LongSupplier stalledMillis = () -> 0; // of the running call
         private @Nullable ByteString response;
         private RequestService.@Nullable Responder<Reply> waiting;
         private boolean running;
 
-        synchronized boolean has(long call) {
-            return number == call;
+        /** {@return whether this member has a call, and is likely to finish it} */
+        synchronized boolean advances(long call) {
+            return number == call && !(running && stalledMillis.getAsLong() > STALLED_MILLIS);
         }
 
         synchronized void serve(Call call, RequestService.Responder<Reply> responder) {
@@ -213,6 +220,7 @@ final class CallServer implements AutoCloseable {
             running = false;
             response = null;
             cancel = () -> {};
+            step = null;
         }
 
         private void receive(Call call, RequestService.Responder<Reply> responder) {
@@ -257,11 +265,12 @@ final class CallServer implements AutoCloseable {
             kind = end == Write.End.COMMIT && write.getStatementsCount() == 0 && write.getStep() > 0
                     ? Kind.COMMIT
                     : Kind.WRITE;
-            Step step = handler.write(write);
-            cancel = step::cancel;
-            stalledMillis = step::stalledMillis;
+            Step submitted = handler.write(write);
+            step = submitted;
+            cancel = submitted::cancel;
+            stalledMillis = submitted::stalledMillis;
             long call = number;
-            return step.response().thenApply(done -> {
+            return submitted.response().thenApply(done -> {
                 onWritten(call, RemoteChannel.leavesOpen(end, done));
                 return done;
             });
@@ -357,6 +366,9 @@ final class CallServer implements AutoCloseable {
             long idleNanos = nowNanos - usedNanos;
             if (idleNanos > POLL_NANOS) {
                 releaseWaiting();
+            }
+            if (step != null) {
+                step.setCallerSilent(idleNanos > SILENT_NANOS);
             }
             if (idleNanos > KEEP_LARGE_NANOS) {
                 dropUpload();

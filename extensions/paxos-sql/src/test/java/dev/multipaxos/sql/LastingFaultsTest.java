@@ -1,0 +1,103 @@
+package dev.multipaxos.sql;
+
+import static dev.multipaxos.sql.JdbcCluster.query;
+import static dev.multipaxos.sql.JdbcCluster.update;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Membership;
+import dev.multipaxos.Timing;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.fixtures.Await;
+import dev.multipaxos.fixtures.PortForwarder;
+import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.spi.ForwardingTransport;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.transport.netty.NettyTransport;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests that JDBC callers are served while a fault lasts. */
+@Tag("slow")
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class LastingFaultsTest {
+    private static final Duration NEVER = Duration.ofHours(1);
+
+    @TempDir
+    private Path directory;
+
+    private volatile int cutOff;
+
+    /** {@return a transport that loses the frames between the member {@link #cutOff} and the other members} */
+    private Transport cuttable(int self) {
+        return new ForwardingTransport(NettyTransport.tcp()) {
+            @Override
+            public boolean send(int to, Bytes head, Bytes body) {
+                return self == cutOff || to == cutOff || super.send(to, head, body);
+            }
+        };
+    }
+
+    /** The leader would wait for an hour, and so would the client. */
+    @Test
+    void a_write_leaves_a_leader_that_is_cut_off_from_the_other_members() throws Exception {
+        AtomicInteger started = new AtomicInteger();
+        Timing timing = Timing.defaults().withCallDeadline(NEVER);
+        try (Trio trio = Trio.overTcp(
+                        directory,
+                        member -> member.node(
+                                node -> node.timing(timing).transport(cuttable(started.incrementAndGet()))));
+                SqlClient client = SqlClient.connect(
+                        settings -> settings.servers(trio.addresses()).deadline(NEVER));
+                Connection connection = client.dataSource().getConnection()) {
+            trio.awaitBootstrap();
+            update(connection, "CREATE TABLE t(n)");
+
+            cutOff = trio.awaitLeader();
+            update(connection, "INSERT INTO t VALUES(1)");
+
+            assertThat(query(connection, "SELECT * FROM t")).isEqualTo("1");
+        }
+    }
+
+    /** If the waiter got the lock while it is silent, it would block the next writer and then be rolled back. */
+    @Test
+    void a_waiter_that_has_stopped_polling_does_not_get_the_write_lock_and_continues_when_it_returns()
+            throws Exception {
+        int port = Ports.free(1)[0];
+        try (PortForwarder route = new PortForwarder(() -> port);
+                SqlDatabase member = SqlDatabase.builder(directory)
+                        .member(1, Membership.of("1=" + route.address()))
+                        .lockTimeout(NEVER)
+                        .idleLockTimeout(Duration.ofSeconds(5))
+                        .node(node -> node.bind("127.0.0.1:" + port))
+                        .start();
+                SqlClient client = SqlClient.connect(settings ->
+                        settings.servers(route.address()).deadline(NEVER).retryInterval(Duration.ofMinutes(1)));
+                Connection waiter = client.dataSource().getConnection();
+                Connection holder = member.dataSource().getConnection()) {
+            update(waiter, "CREATE TABLE t(who)");
+            holder.setAutoCommit(false);
+            update(holder, "INSERT INTO t VALUES('idle holder')");
+            waiter.setAutoCommit(false);
+            long sent = route.bytes.get();
+            FutureTask<?> insert = new FutureTask<>(() -> update(waiter, "INSERT INTO t VALUES('waiter')"));
+            new Thread(insert).start();
+            Await.until("the request has passed", () -> route.bytes.get() > sent + "INSERT INTO t VALUES".length());
+
+            route.isStalled = true;
+            member.transact(sql -> sql.update("INSERT INTO t VALUES('next')"));
+            route.isStalled = false;
+
+            insert.get();
+            waiter.commit();
+            assertThat(query(waiter, "SELECT * FROM t")).isEqualTo("next waiter");
+        }
+    }
+}
