@@ -208,6 +208,10 @@ abstract class SimulatedHost extends SimulatedProcess {
         transport = new SimulatedTransport(world.network, this) {
             @Override
             SimulatedNetwork.Parcel parcel(int peer, Bytes frame) {
+                // In its first turn, a replica may report slots that only its snapshot records as chosen.
+                if (isUp() && checked.size() != runtime().groups().size()) {
+                    checkOpenedGroups();
+                }
                 return world.witness.sent(SimulatedHost.this, frame, false);
             }
 
