@@ -88,7 +88,7 @@ final class SimulatedWiring implements Wiring {
         return new TimeSource() {
             @Override
             public long nanoTime() {
-                return node.clock().nanoTime() * swarm.theme().transferSpeedUp();
+                return node.clock().nanoTime() * swarm.transferSpeedUp();
             }
 
             @Override

@@ -80,6 +80,7 @@ record Swarm(
 
     private static final int HEARTBEAT_TICKS_MAX = 4;
     private static final int PAGE_BYTES = 4_096;
+    private static final long KEEP_ALIVE_BYTES = 100; // in the journal, with the records of its slot
     private static final int OVERHEAD_BYTES = 64; // per command, in addition to the workload's bytes
     private static final int FRAME_OVERHEAD_BYTES = 256;
     private static final int VOTERS_SPARE_TWO = 3; // a cluster with more voters than this can spare two of them
@@ -418,7 +419,18 @@ record Swarm(
     /** {@return the maximum time that one node needs to send a snapshot to all nodes, including retransmissions} */
     long transferMicros() {
         long bytes = 4L * nodes() * (snapshotPaddingBytes + PAGE_BYTES);
-        return bytes * 1_000_000 / (retention.transferBytesPerSecond() * theme.transferSpeedUp());
+        return bytes * 1_000_000 / (retention.transferBytesPerSecond() * transferSpeedUp());
+    }
+
+    /**
+     * {@return the factor by which the clock for snapshot transfers runs faster than a node's clock} Short sessions
+     * need the fastest transfers. Their keep-alives would otherwise outgrow the log that a sender keeps, which is a few
+     * times the size of its snapshot, and the receivers would never catch up.
+     */
+    int transferSpeedUp() {
+        long keepAliveBytesPerSecond = nodes() * 3 * KEEP_ALIVE_BYTES * 1_000 / sessions.timeoutMillis();
+        long bytesPerSecondOfEach = retention.transferBytesPerSecond() * theme.transferSpeedUp() / nodes();
+        return (keepAliveBytesPerSecond > bytesPerSecondOfEach ? ScenarioProfile.TRANSFERS : theme).transferSpeedUp();
     }
 
     /**

@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
 class LivenessCheckTest {
     private static final int EVENTS = 5_000;
     private static final int HOSTS = 4;
+    private static final int KEEP_ALIVE_BYTES = 100;
 
     /** The liveness check considers further calls at this interval. */
     private static final int RETRY_ELECTIONS = 20;
@@ -76,6 +78,25 @@ class LivenessCheckTest {
     private static long numberIn(String text, Pattern pattern) {
         return Long.parseLong(
                 pattern.matcher(text).results().findFirst().orElseThrow().group(1));
+    }
+
+    /** A sender keeps four times the size of its snapshot as log, and a transfer may have to be repeated once. */
+    @Test
+    void no_run_has_keep_alives_that_outgrow_the_log_which_is_kept_during_a_transfer() {
+        List<Swarm> runs = LongStream.range(0, 20_000)
+                .mapToObj(seed -> Swarm.draw(new SplittableRandom(seed), SimulationConfig.DEFAULT, seed, 18))
+                .toList();
+
+        assertThat(runs.stream().filter(run -> outgrowsLog(run, run.theme().transferSpeedUp())))
+                .isNotEmpty();
+        assertThat(runs.stream().filter(run -> outgrowsLog(run, run.transferSpeedUp())))
+                .isEmpty();
+    }
+
+    private static boolean outgrowsLog(Swarm run, int speedUp) {
+        double keepAlivesPerSecond = run.nodes() * 3_000.0 / run.sessions().timeoutMillis();
+        double secondsPerByte = (double) run.nodes() / (run.retention().transferBytesPerSecond() * speedUp);
+        return keepAlivesPerSecond * KEEP_ALIVE_BYTES * secondsPerByte > 2;
     }
 
     /** The client meets such a host if a replica moves away between its command and its query. */
