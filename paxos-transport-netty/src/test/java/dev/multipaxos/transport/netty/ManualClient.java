@@ -24,7 +24,8 @@ import java.util.function.Consumer;
 
 /**
  * The runtime of a {@link PaxosClient} or a {@link HostClient} with default timeouts, whose servers have the ports
- * of {@link ModelCluster#MEMBERS}. The client runs only while the test runs {@link #loop}. Closing the client checks for leaks.
+ * of {@link ModelCluster#MEMBERS}. The client runs only while the test runs {@link #loop}. Closing the client
+ * checks for leaks.
  */
 // The ignored futures belong to a watch, which handles their results. The class is public only for tests in other
 // packages.

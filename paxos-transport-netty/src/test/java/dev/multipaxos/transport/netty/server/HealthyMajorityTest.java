@@ -140,7 +140,7 @@ class HealthyMajorityTest {
         assertThat(failures).isEmpty();
     }
 
-    /** {@return the time from the fault until both calls have succeeded, or a multiple of the bound if they have not} */
+    /** {@return the time from the fault until both calls have succeeded, but at most a multiple of the bound} */
     private static Duration timeToServe(Case one) throws Exception {
         boolean hasHosts = one.caller == Caller.HOST || one.caller == Caller.HOST_CLIENT;
         MemoryCluster.Setup setup = new MemoryCluster.Setup(

@@ -51,7 +51,7 @@ class LivenessCheckTest {
                 .allMatch(calls -> calls <= 2);
     }
 
-    /** {@return the outcomes of the calls that begin after the healing; none unless they outlast four retry intervals} */
+    /** {@return the outcomes of the calls that begin after the healing; none if all end within four intervals} */
     private static List<String> outcomesIfSlow(Simulation run) {
         Clients clients = ((NodeSimulation) run.cluster()).clients();
         long[] healedAt = {-1};
