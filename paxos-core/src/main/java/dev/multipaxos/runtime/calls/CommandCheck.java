@@ -132,7 +132,12 @@ public final class CommandCheck implements Job {
 
     /** {@return whether checks have made no progress for as long as a hung state machine} Any thread may call this. */
     public boolean hangs(long nowNanos) {
-        return isBusy() && nowNanos - progressNanos >= ApplyStall.HANG_NANOS;
+        return stallNanos(nowNanos) >= ApplyStall.HANG_NANOS;
+    }
+
+    /** {@return for how long checks have made no progress; -1 if there are none} Any thread may call this. */
+    public long stallNanos(long nowNanos) {
+        return isBusy() ? Math.max(0, nowNanos - progressNanos) : -1;
     }
 
     /** Stops the validation thread after it has finished the current check. Any thread may call this. */

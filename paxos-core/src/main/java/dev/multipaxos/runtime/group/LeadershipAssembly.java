@@ -76,8 +76,15 @@ final class LeadershipAssembly {
                 clock);
         voteObstacles =
                 new VoteObstacles(replica, leadership, admissionControl, apply.applier.stall(), apply.check, reports);
-        fitness =
-                new LeaderFitness(replica, network.addresses(), leadership, admissionControl::isBehind, reports, clock);
+        fitness = new LeaderFitness(
+                replica,
+                network.addresses(),
+                leadership,
+                admissionControl::isBehind,
+                apply.check,
+                context.settings().timing(),
+                reports,
+                clock);
         slowdowns = environment.isHosted()
                 ? null
                 : new SlowdownDetector(

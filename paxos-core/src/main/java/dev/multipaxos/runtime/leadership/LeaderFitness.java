@@ -2,8 +2,11 @@ package dev.multipaxos.runtime.leadership;
 
 import dev.multipaxos.Slowdown;
 import dev.multipaxos.Slowdown.Cause;
+import dev.multipaxos.Timing;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.calls.CommandCheck;
+import dev.multipaxos.runtime.execution.ApplyStall;
 import dev.multipaxos.runtime.leadership.FitnessRules.Candidate;
 import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.NodeLog;
@@ -43,6 +46,8 @@ public final class LeaderFitness implements Deadlines.Task {
     private final AddressBook addresses;
     private final Leadership leadership;
     private final BooleanSupplier isBehind;
+    private final CommandCheck check;
+    private final long checkHangNanos;
     private final Replica replica;
     private final FitnessReports reports;
     private final FitnessRules rules;
@@ -79,11 +84,16 @@ public final class LeaderFitness implements Deadlines.Task {
             AddressBook addresses,
             Leadership leadership,
             BooleanSupplier isBehind,
+            CommandCheck check,
+            Timing timing,
             FitnessReports reports,
             TurnClock clock) {
         this.addresses = addresses;
         this.leadership = leadership;
         this.isBehind = isBehind;
+        this.check = check;
+        this.checkHangNanos =
+                Math.max(ApplyStall.HANG_NANOS, timing.callDeadline().toNanos());
         this.replica = replica;
         this.self = replica.self();
         this.reports = reports;
@@ -141,7 +151,8 @@ public final class LeaderFitness implements Deadlines.Task {
             comparison = null;
         } else if (!replica.isHandingOver()
                 && !leavesBecauseOfBacklog(nowNanos)
-                && !leavesBecauseOfHang(elapsedNanos, nowNanos)) {
+                && !leavesBecauseOfHang(elapsedNanos, nowNanos)
+                && !leavesBecauseOfCheck(nowNanos)) {
             compare(nowNanos);
             leaveIfWorse(nowNanos);
         }
@@ -227,6 +238,35 @@ public final class LeaderFitness implements Deadlines.Task {
         }
         transfer(SlowdownText.hang(reports, cause, own), better, nowNanos);
         return true;
+    }
+
+    /**
+     * Only the leader checks commands, so no comparison tells a hang from an expensive check. The leader therefore
+     * waits until a call would have failed, and observes the whole pause between transfers.
+     */
+    private boolean leavesBecauseOfCheck(long nowNanos) {
+        long stallNanos = check.stallNanos(nowNanos);
+        if (stallNanos < 0) {
+            return false;
+        }
+        timer.at(nowNanos + rules.periodNanos());
+        if (stallNanos < checkHangNanos || !transfers.allows(nowNanos)) {
+            return false;
+        }
+        if (reports.isHosted() && nowNanos - requestedNanos >= rules.periodNanos()) {
+            request(nowNanos);
+        }
+        List<Integer> ready = successors(nowNanos).stream()
+                .filter(rules::isReady)
+                .map(Candidate::member)
+                .toList();
+        if (!ready.isEmpty()) {
+            transfer(
+                    "admit, a codec or the authorizer has not returned for " + SlowdownText.time(stallNanos),
+                    ready,
+                    nowNanos);
+        }
+        return !ready.isEmpty();
     }
 
     // ---- slowness and distance

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.AdmittingStateMachine;
 import dev.multipaxos.NodeHealth;
+import dev.multipaxos.Timing;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -17,6 +19,8 @@ class HungAdmitTest {
             return command;
         }
     }
+
+    private static final Duration DEADLINE = Timing.defaults().callDeadline();
 
     private final SteppedCluster cluster = new SteppedCluster(id -> new AdmittingSum(), ofMillis(50));
 
@@ -41,5 +45,34 @@ class HungAdmitTest {
         leader.isApplyHeldUp = false;
         cluster.pass(ofSeconds(1));
         assertThat(healths()).allMatch(NodeHealth::isReady);
+    }
+
+    @Test
+    void a_leader_hands_over_once_admit_has_hung_for_the_deadline_of_a_call() throws Exception {
+        cluster.propose(1, 1, ofSeconds(5)).join();
+        cluster.pass(ofSeconds(1));
+        int leader = cluster.member(1).node.status().leader();
+        int caller = leader % 3 + 1;
+
+        cluster.member(leader).isApplyHeldUp = true;
+        assertThat(cluster.propose(caller, 1, DEADLINE.minusSeconds(1))).isCompletedExceptionally();
+        assertThat(cluster.member(caller).node.status().leader()).isEqualTo(leader);
+
+        assertThat(cluster.propose(caller, 1, ofSeconds(2))).isCompleted();
+    }
+
+    @Test
+    void so_does_the_leader_of_a_hosted_group() {
+        SteppedHosts world = new SteppedHosts(1);
+        world.bootstrap(3);
+        world.createMany(1);
+        int leader = world.leader("g0");
+        world.await(world.propose(leader % 3 + 1, "g0"));
+        Duration deadline = world.timing.callDeadline().plusSeconds(10);
+
+        world.host(leader).stall("check", Duration.ofMinutes(10));
+        world.await(world.propose(leader % 3 + 1, "g0", deadline));
+
+        assertThat(world.leader("g0")).isNotEqualTo(leader);
     }
 }
