@@ -2,6 +2,7 @@ package dev.multipaxos.sql;
 
 import static dev.multipaxos.sql.JdbcCluster.query;
 import static dev.multipaxos.sql.JdbcCluster.update;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Membership;
@@ -16,12 +17,18 @@ import dev.multipaxos.transport.netty.NettyTransport;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that JDBC callers are served while a fault lasts. */
 @Tag("slow")
@@ -63,6 +70,43 @@ class LastingFaultsTest {
             update(connection, "INSERT INTO t VALUES(1)");
 
             assertThat(query(connection, "SELECT * FROM t")).isEqualTo("1");
+        }
+    }
+
+    /** A replay would draw another random number, and so fail. The member that the caller uses pauses. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_pause_well_below_the_election_timeout_ends_no_transaction(boolean isRemote) throws Exception {
+        List<Transport> transports = new ArrayList<>();
+        Timing timing =
+                Timing.defaults().withElectionTimeout(Duration.ofSeconds(15)).withCallDeadline(NEVER);
+        try (Trio trio = Trio.overTcp(directory, member -> {
+                    Transport transport = NettyTransport.tcp();
+                    transports.add(transport);
+                    member.idleLockTimeout(NEVER)
+                            .node(node -> node.timing(timing).transport(transport));
+                });
+                SqlClient client = SqlClient.connect(
+                        settings -> settings.servers(trio.addresses()).deadline(NEVER));
+                Connection connection = (isRemote
+                                ? client.dataSource()
+                                : trio.member(trio.awaitLeader() % 3 + 1).dataSource())
+                        .getConnection()) {
+            trio.awaitBootstrap();
+            update(connection, "CREATE TABLE t(n)");
+            int leader = trio.awaitLeader();
+            connection.setAutoCommit(false);
+            update(connection, "INSERT INTO t VALUES(random())");
+            String drawn = query(connection, "SELECT n FROM t");
+
+            var pause = new CompletableFuture<Boolean>().completeOnTimeout(true, 5, TimeUnit.SECONDS);
+            requireNonNull(transports.get(isRemote ? leader - 1 : leader % 3).host())
+                    .execute(pause::join);
+            update(connection, "UPDATE t SET n = n");
+            connection.commit();
+
+            assertThat(query(connection, "SELECT n FROM t")).isEqualTo(drawn);
+            assertThat(trio.awaitLeader()).isEqualTo(leader);
         }
     }
 
