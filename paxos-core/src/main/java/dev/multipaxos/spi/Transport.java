@@ -121,7 +121,9 @@ public interface Transport extends AutoCloseable {
 
     /**
      * Offers an I/O thread for the node's event loop, which saves thread switches. It is called once, after {@link
-     * #start}. The node's tasks are short and never block. After the last one, another thread calls {@link #close}.
+     * #start}. The node's tasks are short and never block. After the last one, another thread calls {@link #close}. If
+     * that thread delivers more frames of clients than the node can queue, the node runs its event loop within {@link
+     * Receiver#onClient}.
      *
      * @return the thread; the default, null, makes the node use its own
      */

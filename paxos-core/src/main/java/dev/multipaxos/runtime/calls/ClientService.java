@@ -236,6 +236,11 @@ public final class ClientService implements Deadlines.Task {
                 client.id, new ClientMessage.NotLeader(frame, leader, members.get(), leader == 0 ? diskFull : ""));
     }
 
+    /** Makes a client send a frame again for which the mailbox had no room. */
+    public void onNoRoom(long connection, long frame) {
+        outbox.sendToClient(connection, new ClientMessage.NotLeader(frame, 0, members.get()));
+    }
+
     private @Nullable String payloadProblem(CommandReader command) {
         if (command.session() == MetadataUpdate.SESSION) {
             return "session " + command.session() + " is reserved for the members";

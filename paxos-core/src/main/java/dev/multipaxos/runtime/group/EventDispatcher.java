@@ -29,6 +29,7 @@ import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.PeerEvents;
 import dev.multipaxos.runtime.peer.PeerGate;
+import dev.multipaxos.runtime.peer.RefusedCall;
 import dev.multipaxos.runtime.snapshot.SnapshotEvents;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.spi.SnapshotStore;
@@ -125,10 +126,20 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
 
     @Override
     public void onClientLost(ClientOutcomes.ClientLost client) {
-        parts.network().outbox().closeClient(client.connection());
+        closeClient(client.connection());
     }
 
     // ---- the network
+
+    @Override
+    public void onRefused(RefusedCall call) {
+        parts.clients().onNoRoom(call.connection(), call.id());
+    }
+
+    @Override
+    public void closeClient(long connection) {
+        parts.network().outbox().closeClient(connection);
+    }
 
     @Override
     public void onPeerFrame(PeerGate.PeerFrame frame) {

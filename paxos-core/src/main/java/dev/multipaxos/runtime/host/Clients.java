@@ -183,8 +183,9 @@ final class Clients {
         if (called.computeIfAbsent(connection, none -> new LinkedHashSet<>()).add(group)) {
             callers.computeIfAbsent(group, none -> new HashSet<>()).add(connection);
         }
-        open.node().gate().onClient(connection, forGroup(caller, group.entry().name()), frame);
-        open.node().gate().onBurstEnd();
+        open.node()
+                .gate()
+                .onAdmittedFrame(connection, forGroup(caller, group.entry().name()), frame);
     }
 
     /** {@return the caller with its permissions for a group} A host's own upkeep needs none (decision 102). */
@@ -217,7 +218,7 @@ final class Clients {
     }
 
     /** Responds like a member that knows no leader, so that the client looks up the group again. */
-    private void redirect(long connection, int group, long call) {
+    void redirect(long connection, int group, long call) {
         Bytes refusal = ClientCodec.head(new ClientMessage.NotLeader(call, 0, Map.of()));
         send(connection, new ClientMessage.Routed(group, refusal));
     }

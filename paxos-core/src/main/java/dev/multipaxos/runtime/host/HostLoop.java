@@ -19,6 +19,7 @@ import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.memory.OutOfMemoryGuard;
 import dev.multipaxos.runtime.node.TransportThreadLoop;
+import dev.multipaxos.runtime.peer.RefusedCall;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.runtime.store.StoreFileCheck;
 import dev.multipaxos.runtime.store.StoreMonitor;
@@ -49,7 +50,7 @@ import org.slf4j.Logger;
  * with new input process that input. The loop then pushes the output of all groups together, with one handoff to the
  * disk, one handoff to the state machines, and one network flush.
  */
-final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
+final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source, RefusedCall.Sink {
 
     private static final Logger LOG = OneLineLog.of(HostLoop.class);
 
@@ -236,6 +237,16 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source {
         } finally {
             NodeLog.setLogContext(null);
         }
+    }
+
+    @Override
+    public void onRefused(RefusedCall call) {
+        clients().redirect(call.connection(), call.group(), call.id());
+    }
+
+    @Override
+    public void closeClient(long connection) {
+        parts.transport().closeClient(connection);
     }
 
     /**

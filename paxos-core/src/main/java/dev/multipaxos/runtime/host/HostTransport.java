@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.peer.RefusedCall;
 import dev.multipaxos.spi.Caller;
 import dev.multipaxos.spi.ForwardingTransport;
 import dev.multipaxos.spi.Transport;
@@ -141,12 +142,11 @@ final class HostTransport extends ForwardingTransport {
                 if (message instanceof ClientMessage.Describe || message instanceof ClientMessage.Discover) {
                     catalog.onClient(connection, caller, frame);
                     catalog.onBurstEnd();
-                } else {
-                    mailbox.add(
-                            Mailbox.Part.CLIENTS, loop -> loop.clients().onMessage(connection, caller, message), bytes);
+                } else if (!mailbox.addRequest(loop -> loop.clients().onMessage(connection, caller, message), bytes)) {
+                    RefusedCall.add(mailbox, connection, frame);
                 }
             } catch (WireException e) {
-                mailbox.add(Mailbox.Part.CLIENTS, loop -> loop.clients().reject(connection, e), bytes);
+                mailbox.addRequest(loop -> loop.clients().reject(connection, e), bytes);
             }
         }
 

@@ -120,8 +120,7 @@ final class OperatorRequests {
         boolean readsNames = request.task() == Task.SNAPSHOT_PART || request.task() == Task.LOG;
         Runnable forward = () -> {
             if (clients.isOpen(connection)) {
-                host.catalogNode().gate().onClient(connection, caller, ClientCodec.head(request));
-                host.catalogNode().gate().onBurstEnd();
+                host.catalogNode().gate().onAdmittedFrame(connection, caller, ClientCodec.head(request));
             }
         };
         if (request.isForStatus()) {

@@ -13,12 +13,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * The event loop's input queue. Many threads add events, and the loop drains them in one batch. Draining takes the
  * whole list, so each turn of the loop acquires the lock only once, regardless of the number of events.
- * <p>The total size of the queued frames is limited. Frames that exceed the limit are dropped, because losing a frame
- * only causes a delay. Drained frames count against the limit until the next turn begins. Each {@link Part} has its own
- * limit, so that no other traffic crowds out messages between members. An eighth of each limit is reserved for short
- * frames, so that a flood of values does not cause heartbeats to be dropped. The application's calls are limited by
- * their {@link RequestBudget} before they are added. All other events result from work that the loop itself requested,
- * which limits their number. Calls and these other events are never dropped.
+ * <p>The total size of the queued frames is limited. A member's frames that exceed the limit are dropped, because the
+ * member soon resends them. A client's frames wait or are refused ({@link #addRequest}). Drained frames count against
+ * the limit until the next turn begins. Each {@link Part} has its own limit, so that no other traffic crowds out
+ * messages between members. An eighth of each limit is reserved for short frames, so that a flood of values does not
+ * cause heartbeats to be dropped. The application's calls are limited by their {@link RequestBudget} before they are
+ * added. All other events result from work that the loop itself requested, which limits their number. Calls and these
+ * other events are never dropped.
  *
  * @param <L> the loop that handles the events
  */
@@ -86,6 +87,7 @@ public final class Mailbox<L> {
     private volatile boolean poked;
     private volatile @Nullable Thread owner;
     private volatile Runnable alarm = this::unpark;
+    private volatile Runnable turnNow = () -> {};
     private volatile @Nullable Runnable proposalAlarm; // null if proposals wake the loop like other events
 
     /**
@@ -171,6 +173,29 @@ public final class Mailbox<L> {
             filling().add(loopEvent);
             return true;
         }
+    }
+
+    /**
+     * Adds a client's frame without waking the loop. If the frame does not fit, and the calling thread also runs the
+     * loop, it first handles the queued events. Further frames wait in their sockets meanwhile.
+     *
+     * @return false if the frame was not added, so that the caller must refuse it
+     */
+    public boolean addRequest(LoopEvent<? super L> frame, int bytes) {
+        // The first turn handles the queued frames, and the second releases their bytes.
+        for (int turns = 0; turns < 2 && !hasCapacity(Part.CLIENTS, bytes); turns++) {
+            turnNow.run();
+        }
+        return add(Part.CLIENTS, frame, bytes);
+    }
+
+    private synchronized boolean hasCapacity(Part part, int bytes) {
+        return share(part).hasCapacity(bytes);
+    }
+
+    /** Sets the action of {@link #addRequest} that runs a turn, if the calling thread may do so. */
+    public void turnNowBy(Runnable how) {
+        turnNow = how;
     }
 
     /**

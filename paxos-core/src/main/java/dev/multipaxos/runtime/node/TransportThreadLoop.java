@@ -44,9 +44,11 @@ public final class TransportThreadLoop implements Job {
     private final Runnable resume = this::resume;
     private final AtomicBoolean due = new AtomicBoolean(); // a turn is scheduled
     private final CountDownLatch stopped = new CountDownLatch(1);
+    private volatile @Nullable Thread hostThread;
     private @Nullable Throwable thrown; // written before the latch is released
     // The following fields are owned by the transport's thread.
     private long busyNanos;
+    private boolean isInTurn;
     private @Nullable Runnable cancelAlarm;
     private long alarmNanos;
 
@@ -65,9 +67,12 @@ public final class TransportThreadLoop implements Job {
     @Override
     public boolean step() throws Exception {
         ClassLoader loader = Thread.currentThread().getContextClassLoader();
-        host.execute(() ->
-                // codecs need this class loader, which every thread of the node has
-                Thread.currentThread().setContextClassLoader(loader));
+        host.execute(() -> {
+            // codecs need this class loader, which every thread of the node has
+            Thread.currentThread().setContextClassLoader(loader);
+            hostThread = Thread.currentThread();
+        });
+        mailbox.turnNowBy(this::turnWithinRead);
         mailbox.wakeBy(this::scheduleTurn);
         scheduleTurn();
         awaitEnd();
@@ -107,6 +112,14 @@ public final class TransportThreadLoop implements Job {
         }
     }
 
+    /** Runs a turn while the transport delivers frames. It does not wait for a poll, because one is in progress. */
+    private void turnWithinRead() {
+        if (Thread.currentThread().equals(hostThread) && !isInTurn) {
+            busyNanos = 0;
+            turn();
+        }
+    }
+
     private void turn() {
         if (busyNanos > BUSY_NANOS_MAX) {
             due.set(true); // resume() is scheduled, and runs this turn
@@ -118,7 +131,9 @@ public final class TransportThreadLoop implements Job {
         due.set(false); // before draining the mailbox, so that a later event schedules another turn
         try {
             long startNanos = System.nanoTime();
+            isInTurn = true;
             OutOfLine.run(loop::turn);
+            isInTurn = false;
             setAlarm();
             busyNanos += System.nanoTime() - startNanos;
             if (busyNanos > BUSY_NANOS_MAX) {

@@ -5,7 +5,7 @@ import dev.multipaxos.wire.peer.Hello;
 import java.util.List;
 
 /** Network events, handled on the event loop's thread. */
-public interface PeerEvents {
+public interface PeerEvents extends RefusedCall.Sink {
 
     /** A member has sent a frame. */
     void onPeerFrame(PeerGate.PeerFrame frame);

@@ -143,10 +143,14 @@ public final class PeerGate implements Transport.Receiver {
 
     @Override
     public void onClient(long connection, Caller caller, Bytes frame) {
-        mailbox.add(
-                Mailbox.Part.CLIENTS,
-                new ClientFrame(connection, caller, frame),
-                frame.length() + FRAME_OVERHEAD_BYTES);
+        if (!mailbox.addRequest(new ClientFrame(connection, caller, frame), frame.length() + FRAME_OVERHEAD_BYTES)) {
+            RefusedCall.add(mailbox, connection, frame);
+        }
+    }
+
+    /** Queues a client's frame that a host's mailbox has already admitted, and wakes the loop. */
+    public void onAdmittedFrame(long connection, Caller caller, Bytes frame) {
+        mailbox.add(new ClientFrame(connection, caller, frame));
     }
 
     @Override
