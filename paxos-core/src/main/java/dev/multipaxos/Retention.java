@@ -13,7 +13,7 @@ import java.util.List;
  * @param snapshotEveryBytes the number of bytes by which the journal grows before the next snapshot is taken. Default
  *     128 MiB. A smaller value uses less disk space, but causes more disk writes. A snapshot is also taken after about
  *     five seconds of apply time, if that costs at most a tenth of this time. With 0, snapshots are taken only on
- *     demand
+ *     demand. A witness also waits until its journal has grown by the size of its last snapshot
  * @param keepBytes the minimum amount of journal, in bytes, that is retained even if a snapshot covers it. Lagging
  *     members can use this part to catch up without a snapshot transfer. Default 64 MiB. A larger value uses more disk
  *     space

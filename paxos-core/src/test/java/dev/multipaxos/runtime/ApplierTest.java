@@ -297,7 +297,7 @@ class ApplierTest {
 
     private static SnapshotRestorer.Restored restored(long slot, long writtenMillis) {
         return new SnapshotRestorer.Restored(
-                new SnapshotPart.Header(slot, 0, writtenMillis, 1, 0, FeatureLevels.NONE, null), 0);
+                new SnapshotPart.Header(slot, 0, writtenMillis, 1, 0, FeatureLevels.NONE, null), 0, 0);
     }
 
     /** Applies each command in a separate slot and returns the status and result of each. */

@@ -120,7 +120,7 @@ class SnapshotRepairTest {
     @Test
     void a_peer_snapshot_older_than_the_start_of_the_log_does_not_replace_a_lost_snapshot() {
         executeUpTo(5);
-        snapshots.onInstalled(new Snapshots.View(5, 77, 0));
+        snapshots.onInstalled(new Snapshots.View(5, 77, 0, 0));
         assertThat(isTaken())
                 .as("a snapshot taken now would also end before the log starts")
                 .isFalse();
@@ -131,7 +131,7 @@ class SnapshotRepairTest {
     @Test
     void a_peer_snapshot_that_covers_all_trimmed_slots_replaces_a_lost_snapshot() {
         executeUpTo(12);
-        snapshots.onInstalled(new Snapshots.View(12, 77, 0));
+        snapshots.onInstalled(new Snapshots.View(12, 77, 0, 0));
         assertThat(isTaken()).isFalse();
     }
 }

@@ -33,9 +33,10 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
     /**
      * A restored snapshot.
      *
+     * @param bytes the size of the snapshot
      * @param unreadBytes the number of trailing bytes that the state machine did not read
      */
-    public record Restored(SnapshotPart.Header header, long unreadBytes) {}
+    public record Restored(SnapshotPart.Header header, long bytes, long unreadBytes) {}
 
     /**
      * Checks and restores a snapshot, and then promotes it. A new snapshot is unverified and may still be discarded.
@@ -65,7 +66,7 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
             SnapshotStore.verify(reader);
             SnapshotPart.Header header = readHeader(id, new SnapshotInput(reader));
             store.settle(id);
-            return new Restored(header, 0);
+            return new Restored(header, id.bytes(), 0);
         } catch (StorageException e) {
             throw e;
         } catch (IOException e) {
@@ -104,7 +105,7 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
             SnapshotPart.Header header = readHeader(id, in);
             execution.levels().check("The snapshot of slot " + id.slot(), header.levels());
             restore(id, header, in, dispensable);
-            Restored restored = new Restored(header, isCheckpoint ? 0 : id.bytes() - in.position());
+            Restored restored = new Restored(header, id.bytes(), isCheckpoint ? 0 : id.bytes() - in.position());
             if (restored.unreadBytes() > 0) {
                 LOG.warn(
                         "`restore` has not read the last {} of the {} bytes of the snapshot of slot {}. If"

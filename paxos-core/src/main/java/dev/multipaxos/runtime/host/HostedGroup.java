@@ -215,6 +215,11 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     }
 
     @Override
+    public boolean isWitness() {
+        return host.settings().isWitness();
+    }
+
+    @Override
     public void takeSnapshot(Runnable then) {
         host.mailbox().add(ignored -> {
             RunningGroup now = running;

@@ -32,19 +32,16 @@ public final class Snapshots implements Deadlines.Task {
      *
      * @param slot the slot of the newest snapshot; 0 if there is none
      * @param writtenMillis when the snapshot was written, according to the clock of the member that wrote it
+     * @param bytes the size of the snapshot
      * @param unreadBytes how many bytes of the snapshot the state machine left unread during the restore
      */
-    public record View(long slot, long writtenMillis, long unreadBytes) {
-        public static final View NONE = new View(0, 0);
-
-        View(long slot, long writtenMillis) {
-            this(slot, writtenMillis, 0);
-        }
+    public record View(long slot, long writtenMillis, long bytes, long unreadBytes) {
+        public static final View NONE = new View(0, 0, 0, 0);
 
         /** {@return the status of a snapshot that the state machine was restored from} */
         public static View of(SnapshotRestorer.Restored restored) {
             SnapshotPart.Header header = restored.header();
-            return new View(header.slot(), header.writtenMillis(), restored.unreadBytes());
+            return new View(header.slot(), header.writtenMillis(), restored.bytes(), restored.unreadBytes());
         }
     }
 
@@ -143,9 +140,7 @@ public final class Snapshots implements Deadlines.Task {
             awaitedSlot = apply.executedUpTo(); // An older snapshot does not replace the lost slots.
             begin();
         }
-        long every = retention.snapshotEveryBytes();
-        boolean isLong = every > 0 && journal.position() - startPosition >= every;
-        boolean isDue = isLong || isDueForSpace || apply.executedUpTo() >= dueAtSlot;
+        boolean isDue = isJournalLong() || isDueForSpace || apply.executedUpTo() >= dueAtSlot;
         if (!taking && (isDue || storePoller.checkPollDue(nowNanos)) && !repair.isRebuilding()) {
             isDueForSpace = false;
             dueAtSlot = apply.executedUpTo() >= dueAtSlot ? Long.MAX_VALUE : dueAtSlot;
@@ -162,6 +157,13 @@ public final class Snapshots implements Deadlines.Task {
         if (storePoller.isPolling() && !taking) {
             timer.at(storePoller.dueNanos());
         }
+    }
+
+    /** A witness fetches each snapshot, so it waits until the log is at least as large, unless disk space is low. */
+    private boolean isJournalLong() {
+        long every = retention.snapshotEveryBytes();
+        long fetchBytes = apply.isWitness() && !trim.isSpaceLow() ? view.bytes() : 0;
+        return every > 0 && journal.position() - startPosition >= Math.max(every, fetchBytes);
     }
 
     /** {@return how long the slots since the last attempt took to execute} */
@@ -453,7 +455,7 @@ public final class Snapshots implements Deadlines.Task {
     void onTaken(SnapshotJob.Taken taken) {
         SnapshotStore.Id id = taken.id();
         if (id.slot() >= view.slot()) { // A snapshot that was received from a member in the meantime may be newer.
-            view = new View(id.slot(), taken.writtenMillis());
+            view = new View(id.slot(), taken.writtenMillis(), id.bytes(), 0);
         }
         copied = null;
         isStoreCorrupt = false;

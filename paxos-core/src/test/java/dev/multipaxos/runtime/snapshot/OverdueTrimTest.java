@@ -109,7 +109,7 @@ class OverdueTrimTest {
     @Test
     void a_partial_restore_is_named() throws Exception {
         SnapshottingNode node = start(RETENTION);
-        node.snapshots().onInstalled(new Snapshots.View(3, 77, 1));
+        node.snapshots().onInstalled(new Snapshots.View(3, 77, 0, 1));
         assertNamedWhenOverdue(node, "unread");
     }
 

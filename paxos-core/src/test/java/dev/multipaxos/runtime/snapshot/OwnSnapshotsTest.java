@@ -160,19 +160,20 @@ class OwnSnapshotsTest {
     @Test
     void an_installed_peer_snapshot_trims_the_log_and_is_ignored_if_it_is_not_newer() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
-        Snapshots.View first = new Snapshots.View(12, 77);
+        Snapshots.View first = new Snapshots.View(12, 77, 0, 0);
         node.snapshots().onInstalled(first);
         node.work();
         assertThat(node.trims).containsExactly(new Trim(12, 500));
         assertThat(node.installed).containsExactly(12L);
 
-        node.snapshots().onInstalled(new Snapshots.View(12, 88));
+        node.snapshots().onInstalled(new Snapshots.View(12, 88, 0, 0));
         assertThat(node.snapshots().view()).isEqualTo(first);
     }
 
     @Test
     void a_corrupt_journal_is_repaired_by_a_snapshot_even_if_no_slot_was_executed_since_the_last() throws Exception {
-        InitialSnapshotState initialSnapshotState = new InitialSnapshotState(new Snapshots.View(5, 77), 0, 5, 5, 0, 0);
+        InitialSnapshotState initialSnapshotState =
+                new InitialSnapshotState(new Snapshots.View(5, 77, 0, 0), 0, 5, 5, 0, 0);
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, initialSnapshotState);
         node.sweep();
         assertThat(node.taken).containsExactly(5L);
@@ -232,10 +233,10 @@ class OwnSnapshotsTest {
     void a_peer_snapshot_that_covers_the_last_corrupt_slot_completes_the_repair() {
         SnapshottingNode node =
                 new SnapshottingNode(store, RETENTION, new InitialSnapshotState(Snapshots.View.NONE, 0, 0, 0, 7, 0));
-        node.snapshots().onInstalled(new Snapshots.View(6, 77));
+        node.snapshots().onInstalled(new Snapshots.View(6, 77, 0, 0));
         node.check();
         assertThat(node.loop.deadlines().isPolling()).isTrue();
-        node.snapshots().onInstalled(new Snapshots.View(7, 77));
+        node.snapshots().onInstalled(new Snapshots.View(7, 77, 0, 0));
         node.check();
         assertThat(node.loop.deadlines().isPolling()).isFalse();
     }

@@ -58,7 +58,7 @@ class ReplayTimeTest {
     @Test
     void the_restore_at_startup_is_the_first_estimate_of_a_snapshot() throws Exception {
         InitialSnapshotState restored =
-                new InitialSnapshotState(new Snapshots.View(1, 77), 0, 1, 1, -1, 2_000_000_000L);
+                new InitialSnapshotState(new Snapshots.View(1, 77, 0, 0), 0, 1, 1, -1, 2_000_000_000L);
         SnapshottingNode node = new SnapshottingNode(new SnapshotsInMemory(), RETENTION, restored);
         node.slotTime = Duration.ofSeconds(1);
         executeUpTo(node, 25);

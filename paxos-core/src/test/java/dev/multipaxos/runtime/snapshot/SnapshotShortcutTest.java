@@ -39,7 +39,7 @@ class SnapshotShortcutTest {
     @Test
     void the_log_resumes_as_soon_as_the_snapshot_of_another_member_is_restored() {
         node.executeUpTo(500);
-        node.snapshots().onInstalled(new Snapshots.View(500, 77));
+        node.snapshots().onInstalled(new Snapshots.View(500, 77, 0, 0));
 
         assertThat(admits(501, 1)).isTrue();
     }

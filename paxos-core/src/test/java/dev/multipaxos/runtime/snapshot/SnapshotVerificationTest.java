@@ -159,7 +159,7 @@ class SnapshotVerificationTest {
         node.isWriteStuck = true;
         node.grow(10_000);
         store.forget(requireNonNull(store.onTrial(1)));
-        node.snapshots().onInstalled(new Snapshots.View(9, 77));
+        node.snapshots().onInstalled(new Snapshots.View(9, 77, 0, 0));
         node.isWriteStuck = false;
         node.work();
         assertThat(node.snapshots().isTaking()).isFalse();
@@ -205,7 +205,7 @@ class SnapshotVerificationTest {
         store.dismissed = true;
         store.restoreFailed = true;
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
-        node.snapshots().onInstalled(new Snapshots.View(12, 77, 0));
+        node.snapshots().onInstalled(new Snapshots.View(12, 77, 0, 0));
         assertUnverifiedFor(node, 1_500);
     }
 
@@ -213,7 +213,7 @@ class SnapshotVerificationTest {
     @Test
     void after_a_restore_that_left_bytes_unread_no_snapshot_is_taken_during_the_verification_period() throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW);
-        node.snapshots().onInstalled(new Snapshots.View(12, 77, 1));
+        node.snapshots().onInstalled(new Snapshots.View(12, 77, 0, 1));
         node.snapshotAt(20);
         assertThat(node.taken).isEmpty();
         node.grow(5_501);
@@ -230,7 +230,7 @@ class SnapshotVerificationTest {
         JournalMetadata journalMetadata = new JournalMetadata();
         journalMetadata.note(new Record.Installed(installedUpTo));
         InitialSnapshotState initialSnapshotState =
-                new InitialSnapshotState(new Snapshots.View(5, 77, 1), 0, 0, 5, -1, 0);
+                new InitialSnapshotState(new Snapshots.View(5, 77, 0, 1), 0, 0, 5, -1, 0);
         SnapshottingNode node =
                 new SnapshottingNode(store, RETENTION, initialSnapshotState, journalMetadata, new Stateless());
         node.sweep();

@@ -181,7 +181,7 @@ final class SnapshottingNode implements SnapshotEvents, ExecutionEvents {
 
     /** {@return the initial state of a node that started from a snapshot and read it completely} */
     static InitialSnapshotState restored(long slot, long trimmedUpTo) {
-        return new InitialSnapshotState(new Snapshots.View(slot, 77), 0, trimmedUpTo, slot, -1, 0);
+        return new InitialSnapshotState(new Snapshots.View(slot, 77, 0, 0), 0, trimmedUpTo, slot, -1, 0);
     }
 
     private DurableStorage storage() {

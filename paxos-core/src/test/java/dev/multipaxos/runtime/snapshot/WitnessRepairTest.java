@@ -29,11 +29,11 @@ class WitnessRepairTest {
         witness.executeUpTo(9);
         witness.sweep();
 
-        snapshots.onKept(new Snapshots.View(3, 0));
+        snapshots.onKept(new Snapshots.View(3, 0, 0, 0));
         assertThat(snapshots.isDamaged()).isTrue();
         assertThat(snapshots.missing()).isEqualTo(5);
 
-        snapshots.onKept(new Snapshots.View(5, 0));
+        snapshots.onKept(new Snapshots.View(5, 0, 0, 0));
         assertThat(snapshots.isDamaged()).isFalse();
         assertThat(snapshots.missing()).isZero();
     }
@@ -42,7 +42,7 @@ class WitnessRepairTest {
     void a_snapshot_that_is_ahead_of_the_witness_ends_the_repair() throws Exception {
         loseJournalAt(5);
 
-        snapshots.onInstalled(new Snapshots.View(7, 0));
+        snapshots.onInstalled(new Snapshots.View(7, 0, 0, 0));
 
         assertThat(snapshots.isDamaged()).isFalse();
         assertThat(snapshots.missing()).isZero();
@@ -52,7 +52,7 @@ class WitnessRepairTest {
     void a_leader_whose_restore_left_bytes_unread_takes_the_snapshot_too() throws Exception {
         SnapshottingNode leader = new SnapshottingNode(new SnapshotsInMemory(), RETENTION, NEW);
         leader.executeUpTo(5);
-        leader.snapshots().onInstalled(new Snapshots.View(3, 0, 22));
+        leader.snapshots().onInstalled(new Snapshots.View(3, 0, 0, 22));
 
         leader.snapshots().wantUnverified();
         leader.sweep();

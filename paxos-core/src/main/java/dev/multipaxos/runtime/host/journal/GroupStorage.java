@@ -43,6 +43,9 @@ public final class GroupStorage implements DurableStorage {
          */
         void takeSnapshot(Runnable then);
 
+        /** {@return whether the node fetches its snapshots from the leader} Any thread may call this. */
+        boolean isWitness();
+
         /**
          * Verifies that a snapshot can be restored. Called before the snapshot replaces the log.
          *
@@ -365,6 +368,12 @@ public final class GroupStorage implements DurableStorage {
      */
     synchronized boolean wantsSnapshot() {
         return top > obsoleteUpTo && (isDamaged || bytesSinceTrim >= Math.min(READ_BYTES, snapshots.fileBytes() / 64));
+    }
+
+    /** {@return the size of the snapshot that a compaction would fetch from another host, judged by the last one} */
+    long fetchBytes() {
+        Owner node = owner();
+        return node != null && node.isWitness() && wantsSnapshot() ? snapshots.fileBytes() : 0;
     }
 
     /** Records that part of the log is lost. Such a log cannot be copied, so only a snapshot can free its segments. */

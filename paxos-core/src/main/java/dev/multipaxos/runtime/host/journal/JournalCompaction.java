@@ -61,6 +61,7 @@ final class JournalCompaction {
     private long requestedNanos;
     private long endedPosition;
     private long repeatedBytes;
+    private long fetchBytes; // The size of the snapshots that the next compaction would fetch, when last added up.
     // The journal below this position is not retained for lagging members. 0 if the compaction is not urgent.
     private long urgentBelow;
 
@@ -139,6 +140,20 @@ final class JournalCompaction {
         return retention.snapshotEveryBytes() + NEW_FOR_EACH_REPEATED * repeatedBytes;
     }
 
+    /** A witness fetches each snapshot, so it waits until the log is at least as large, unless disk space is low. */
+    private boolean isJournalLong() {
+        long grownBytes = journal.position() - startPosition;
+        if (grownBytes < intervalBytes()) {
+            return false;
+        }
+        if (grownBytes >= fetchBytes) {
+            fetchBytes = journal.parts().values().stream()
+                    .mapToLong(GroupStorage::fetchBytes)
+                    .sum();
+        }
+        return grownBytes >= fetchBytes || isSpaceLow();
+    }
+
     private boolean isSpaceLow() {
         return journal.space().level() != DiskSpace.Level.PLENTY;
     }
@@ -161,7 +176,7 @@ final class JournalCompaction {
             journal.sync();
             urgent = journal.position();
         }
-        if (urgent > 0 || journal.position() - startPosition >= intervalBytes()) {
+        if (urgent > 0 || isJournalLong()) {
             journal.sync();
             isInProgress = true;
             unrepaired.clear();
@@ -171,6 +186,7 @@ final class JournalCompaction {
             urgentBelow = Math.min(urgent, journal.storage().durablePosition());
             startPosition = journal.position();
             repeatedBytes = 0;
+            fetchBytes = 0;
             unvisited.addAll(journal.parts().values());
             onStart.run();
         }

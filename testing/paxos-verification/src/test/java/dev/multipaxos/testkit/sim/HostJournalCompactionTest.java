@@ -12,8 +12,11 @@ import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.wire.stored.RecordCodec;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
@@ -72,6 +75,26 @@ class HostJournalCompactionTest {
         assertThat(host.files("snapshot-"))
                 .as("only the catalog has a snapshot file")
                 .hasSize(1);
+    }
+
+    /** The state has four times the size of the interval between compactions. */
+    @Test
+    void a_witness_fetches_no_more_bytes_of_snapshots_than_it_appends_to_its_journal() {
+        world.witnesses.add(3);
+        bootstrapWithGroups(1);
+        String files = "snapshot-" + world.create(Ledger.Kind.LARGE, "large") + "-";
+        long start = world.host(3).position();
+
+        Set<String> fetched = new HashSet<>();
+        for (int commands = 0; fetched.size() < 5; commands++) {
+            assertThat(commands).isLessThan(2_000);
+            world.await(world.propose(1, "large"));
+            world.pass(Duration.ofMillis(200)); // A fetch then takes less time than the journal needs to grow.
+            fetched.addAll(world.host(3).files(files));
+        }
+
+        // The first snapshot was there before, and the wait for the second had begun.
+        assertThat(world.host(3).position() - start).isBetween(3L * Ledger.LARGE_BYTES, 6L * Ledger.LARGE_BYTES);
     }
 
     @Test

@@ -53,7 +53,7 @@ class Ledger extends GroupMachine implements StateMachine<Long, Long> {
         }
     };
 
-    private static final int LARGE_BYTES = 66 << 10;
+    static final int LARGE_BYTES = 66 << 10;
     private static final int LARGE_FROM = 5;
 
     long timerMillis; // Zero if no timer is set.
