@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -100,7 +100,7 @@ final class ConsensusChecker {
     }
 
     private final int alpha;
-    private final Consumer<Value> onProposed;
+    private final BiConsumer<Ballot, Value> onProposed;
     // the memberships, keyed by the slot in which each was set
     private final TreeMap<Long, Register> registers = new TreeMap<>();
     private final Map<Integer, Long> bits = new HashMap<>(); // by node: its bit in a set of nodes
@@ -111,8 +111,8 @@ final class ConsensusChecker {
     private final List<Slot> slots = new ArrayList<>(); // from slot 1 on
     private long executed; // the prefix whose values are known to be chosen
 
-    /** Creates a checker that passes each new proposal's value to {@code onProposed}. */
-    ConsensusChecker(Configuration initialMembers, int alpha, Consumer<Value> onProposed) {
+    /** Creates a checker that passes each new proposal to {@code onProposed}. */
+    ConsensusChecker(Configuration initialMembers, int alpha, BiConsumer<Ballot, Value> onProposed) {
         this.alpha = alpha;
         this.onProposed = onProposed;
         registers.put(0L, Register.founded(initialMembers));
@@ -213,7 +213,7 @@ final class ConsensusChecker {
         Proposal proposal = slot.at(ballot);
         if (proposal == null) {
             proposal = new Proposal(ballot, value);
-            onProposed.accept(value);
+            onProposed.accept(ballot, value);
             checkAllowed(number, slot, proposal);
             slot.proposals.add(proposal);
         }

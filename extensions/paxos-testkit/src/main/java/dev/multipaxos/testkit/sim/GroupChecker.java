@@ -206,7 +206,8 @@ final class GroupChecker {
      */
     void opened(Replica replica, BootstrapConfig bootstrapConfig) {
         if (consensus == null) {
-            consensus = new ConsensusChecker(initialMembers(bootstrapConfig), bootstrapConfig.alpha(), value -> {});
+            consensus = new ConsensusChecker(
+                    initialMembers(bootstrapConfig), bootstrapConfig.alpha(), (ballot, value) -> {});
         }
         DurableFacts disk = disk(replica.self());
         disk.chosenUpTo(replica.chosenUpTo()); // A snapshot may cover more slots than the records do.

@@ -2,15 +2,18 @@ package dev.multipaxos.testkit.sim;
 
 import static dev.multipaxos.testkit.sim.Checks.check;
 
+import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.stored.SnapshotPart;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +29,8 @@ final class ObservedLevels {
             // The levels that each node supports, or supported when it last ran. A node's levels never decrease.
             new HashMap<>();
     private final List<FeatureLevels> levelsAfter = new ArrayList<>(); // the levels after each slot, from slot 0
+    private final Map<Integer, Set<Integer>> met = new HashMap<>(); // the peers that each node has met since its start
+    private final Map<Integer, FeatureLevels> assumed = new HashMap<>(); // what leaders took absent members to support
 
     private boolean usesEvents;
     private boolean hasRunCommands;
@@ -40,6 +45,12 @@ final class ObservedLevels {
     /** Records the levels that a starting node supports. */
     void starts(int node, FeatureLevels levels) {
         own.put(node, levels);
+        met.remove(node);
+    }
+
+    /** Records a handshake in which a node has learned the levels of a peer. */
+    void met(int node, int peer) {
+        met.computeIfAbsent(node, none -> new HashSet<>()).add(peer);
     }
 
     /** Records that the state machine uses timers or session-end events. */
@@ -58,13 +69,27 @@ final class ObservedLevels {
         return waits && versions.getMin() < versions.getMax() ? versions.getMax() : 0;
     }
 
-    /** Checks a newly proposed value. If it raises the levels, all nodes that have joined must support them. */
-    void proposed(Value value) {
+    /**
+     * Checks a newly proposed value. If it raises the levels, all nodes that have joined must support them. The leader
+     * of a new group may take a member that it has not met to run its own release ({@code docs/decisions/0091}).
+     */
+    void proposed(Ballot ballot, Value value) {
         FeatureLevels raised = value instanceof Value.Batch batch ? FeatureLevels.raisedBy(batch.commands()) : null;
         if (raised != null) {
+            int leader = ballot.node();
+            for (int member : initialMembers) {
+                if (!hasRunCommands
+                        && member != leader
+                        && !met.getOrDefault(leader, Set.of()).contains(member)) {
+                    assumed.merge(member, raised, FeatureLevels::raisedTo);
+                }
+            }
             check(
                     own.keySet().containsAll(initialMembers)
-                            && own.values().stream().allMatch(levels -> levels.covers(raised)),
+                            && own.entrySet().stream()
+                                    .allMatch(node -> node.getValue()
+                                            .raisedTo(assumed.getOrDefault(node.getKey(), FeatureLevels.NONE))
+                                            .covers(raised)),
                     () -> "versions: a proposal records that every member supports " + raised
                             + ", but the members support " + own);
         }

@@ -376,6 +376,8 @@ final class SimulatedNetwork {
                     return;
                 }
                 admitted[node.id()][peer.id()] = peer.incarnationNumber();
+                node.met(peer.id());
+                peer.met(node.id());
                 connector.linked(peer);
                 peer.wakeLoop();
                 node.wakeLoop();

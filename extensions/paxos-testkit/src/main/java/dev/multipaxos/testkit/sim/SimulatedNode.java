@@ -436,6 +436,13 @@ final class SimulatedNode extends SimulatedProcess {
         }
     }
 
+    @Override
+    void met(int peer) {
+        if (stranger == null) {
+            invariantChecker.levels().met(id, peer);
+        }
+    }
+
     private void reportLevels() {
         invariantChecker.levels().starts(id, swarm.levels(simulation.libraryLevel(version), version, upgrades));
     }

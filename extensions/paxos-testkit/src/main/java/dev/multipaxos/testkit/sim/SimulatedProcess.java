@@ -40,6 +40,9 @@ abstract class SimulatedProcess {
     /** Adds a step to the trace. */
     abstract void note(Step.Kind kind, Supplier<String> what);
 
+    /** Records that this process has completed a handshake with a peer. */
+    void met(int peer) {}
+
     final void receive(int from, Bytes frame, boolean isBulk) {
         if (!isUp()) {
             return;
