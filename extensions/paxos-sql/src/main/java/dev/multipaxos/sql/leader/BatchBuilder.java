@@ -187,8 +187,8 @@ final class BatchBuilder {
         if (step == null || waiter.wasSuspended) {
             return;
         } else if (step.isCallerSilent() && !step.isCancelled()) {
-            queue.end(
-                    waiter, Step.LOST); // It would hold the lock until its timeout. If its caller returns, it replays.
+            // It would hold the lock until its timeout. If its caller returns, it replays.
+            queue.end(waiter, Step.LOST);
             return;
         }
         Transaction next = queue.next();

@@ -16,6 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests that a healthy majority serves a command and a linearizable read within three seconds of a lasting fault. The
@@ -101,6 +103,29 @@ class HealthyMajorityTest {
     @Tag("extended")
     void every_caller_is_served_within_three_seconds() {
         run(matrix());
+    }
+
+    /** A {@code HostClient} may lose one retry interval to the lookup of the group, and only then suspects the host. */
+    @ParameterizedTest
+    @EnumSource
+    @Tag("slow")
+    void so_is_the_first_call_of_a_client(Outage outage) throws Exception {
+        for (ManualClient.Kind kind : ManualClient.Kind.values()) {
+            boolean hasHosts = kind == ManualClient.Kind.HOST_CLIENT;
+            var setup = new MemoryCluster.Setup(3, 0, Timing.defaults());
+            try (MemoryCluster<?> cluster = MemoryCluster.start(hasHosts, setup)) {
+                MemoryCaller caller = MemoryCaller.through(kind, cluster);
+                cluster.runFor(ofSeconds(2));
+
+                outage.strike(cluster, cluster.leader());
+                CompletableFuture<?> calls =
+                        CompletableFuture.allOf(caller.propose("x"), caller.read(Consistency.LINEARIZABLE));
+
+                Duration bound = hasHosts && outage == Outage.CUT_FROM_CLIENTS ? ofSeconds(4) : BOUND;
+                cluster.await("the calls of " + kind, bound, calls::isDone);
+                assertThat(calls).isCompleted();
+            }
+        }
     }
 
     private static List<Case> matrix() {
