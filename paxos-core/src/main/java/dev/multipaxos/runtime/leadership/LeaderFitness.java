@@ -189,7 +189,7 @@ public final class LeaderFitness implements Deadlines.Task {
         if (reports.isHosted() && Math.min(behindNanos, nowNanos - requestedNanos) >= rules.periodNanos()) {
             request(nowNanos);
         }
-        if (behindNanos < rules.windowNanos() || !transfers.allowsForHang(behindNanos, rules.windowNanos(), nowNanos)) {
+        if (!transfers.allowsForBacklog(behindNanos, rules.windowNanos(), nowNanos)) {
             return false;
         }
         List<Integer> ahead = successors(nowNanos).stream()

@@ -39,6 +39,16 @@ final class TransferRateLimit {
                         >= Backoff.delay(windowNanos, HANG_WINDOWS_MAX * windowNanos, count);
     }
 
+    /**
+     * {@return whether a new leader's backlog justifies a transfer} A backlog does not follow the role, because the
+     * successor has applied it. During a pause, the wait therefore only doubles once.
+     */
+    boolean allowsForBacklog(long behindNanos, long windowNanos, long nowNanos) {
+        return allows(nowNanos)
+                ? behindNanos >= windowNanos
+                : Math.min(behindNanos, nowNanos - lastNanos) >= 2 * windowNanos;
+    }
+
     /** Records a transfer, and returns the number of recent transfers. */
     int count(long nowNanos) {
         adopt(nowNanos - lastNanos >= REMEMBERED * pauseNanos() ? 1 : count + 1, nowNanos);

@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty.server;
 
+import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -39,6 +40,29 @@ class LaggingLeaderTest {
             command.join();
             assertThat(upToDate.replica().isLeader()).isTrue();
             assertThat(lagging.replica().slotOut()).isLessThan(inherited);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void after_recent_transfers_it_waits_twice_as_long_but_no_longer(boolean hasHosts) throws Exception {
+        try (MemoryCluster<?> cluster = MemoryCluster.start(hasHosts, SETUP)) {
+            MemoryServer upToDate = cluster.leader();
+            MemoryServer lagging = cluster.followers().get(0);
+            Lag.HAS_NOT_APPLIED.cause(cluster, lagging);
+            lagging.applyNanos *= 3;
+            for (int election = 0; election < 4; election++) {
+                elect(cluster, lagging);
+                if (election > 0) {
+                    cluster.runFor(ofMillis(1_500));
+                    assertThat(lagging.replica().isLeader()).isTrue();
+                }
+                cluster.await(
+                        "the transfer",
+                        ofMillis(election > 0 ? 1_000 : 2_500),
+                        () -> upToDate.replica().isLeader()
+                                && !lagging.replica().isLeader());
+            }
         }
     }
 
