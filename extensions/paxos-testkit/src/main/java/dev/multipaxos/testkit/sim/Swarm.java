@@ -428,7 +428,7 @@ record Swarm(
      * times the size of its snapshot, and the receivers would never catch up.
      */
     int transferSpeedUp() {
-        long keepAliveBytesPerSecond = nodes() * 3 * KEEP_ALIVE_BYTES * 1_000 / sessions.timeoutMillis();
+        long keepAliveBytesPerSecond = nodes() * 3L * KEEP_ALIVE_BYTES * 1_000 / sessions.timeoutMillis();
         long bytesPerSecondOfEach = retention.transferBytesPerSecond() * theme.transferSpeedUp() / nodes();
         return (keepAliveBytesPerSecond > bytesPerSecondOfEach ? ScenarioProfile.TRANSFERS : theme).transferSpeedUp();
     }
