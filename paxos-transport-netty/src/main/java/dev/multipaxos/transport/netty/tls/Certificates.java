@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntSupplier;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -248,7 +249,9 @@ public final class Certificates implements AutoCloseable {
     }
 
     private SslHandler handler(SslContext context, ByteBufAllocator allocator) {
-        SslHandler handler = context.newHandler(allocator, threads);
+        AtomicBoolean hasFailed = new AtomicBoolean();
+        SslHandler handler = context.newHandler(allocator, threads.unless(hasFailed::get));
+        var unused = handler.handshakeFuture().addListener(done -> hasFailed.set(!done.isSuccess()));
         SSLParameters parameters = handler.engine().getSSLParameters();
         parameters.setEndpointIdentificationAlgorithm(""); // The node's identity is verified instead of its host name.
         handler.engine().setSSLParameters(parameters);

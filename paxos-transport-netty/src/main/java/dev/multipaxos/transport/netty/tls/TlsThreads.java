@@ -4,19 +4,25 @@ import dev.multipaxos.transport.netty.io.EventLoops;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.Threads;
 import java.time.Duration;
+import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Delayed;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 
 /**
  * Runs the slow parts of TLS, so that they do not delay heartbeats. These parts are computing handshake signatures and
  * polling the certificate files. There are two threads, so a hung disk does not block handshakes. The threads start on
  * demand.
+ *
+ * <p>The newest task runs first. If a fleet reconnects faster than the threads can sign, the oldest tasks belong to
+ * clients that are about to give up. In the order of arrival, no handshake would then finish.
  */
 public final class TlsThreads implements Executor, AutoCloseable {
 
@@ -25,6 +31,7 @@ public final class TlsThreads implements Executor, AutoCloseable {
     private static final long CLOSE_SECONDS_MAX = 30;
 
     private final List<Thread> started = new CopyOnWriteArrayList<>();
+    private final Deque<Runnable> tasks = new ConcurrentLinkedDeque<>();
     private final ScheduledThreadPoolExecutor work;
 
     TlsThreads(String threadNames) {
@@ -39,7 +46,17 @@ public final class TlsThreads implements Executor, AutoCloseable {
 
     @Override
     public void execute(Runnable task) {
-        work.execute(task);
+        tasks.push(task);
+        work.execute(() -> tasks.pop().run());
+    }
+
+    /** {@return the executor of one connection, which skips its tasks once the handshake has failed} */
+    Executor unless(BooleanSupplier hasFailed) {
+        return task -> execute(() -> {
+            if (!hasFailed.getAsBoolean()) {
+                task.run();
+            }
+        });
     }
 
     /** Runs a task periodically until this executor is closed. The task must not throw. */
