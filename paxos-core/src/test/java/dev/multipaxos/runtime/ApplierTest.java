@@ -178,7 +178,7 @@ class ApplierTest {
 
         List<LoopEvent<? super EventDispatcher>> told = work();
 
-        assertThat(told).contains(new Applier.Installed(restored(10, 77)));
+        assertThat(told).contains(new Applier.Installed(restored(id, 77)));
         assertThat(echo.applied).isEqualTo(Bytes.utf8("elsewhere"));
         assertThat(apply.executedUpTo()).isEqualTo(12);
         assertThat(apply.backlogBytes()).isZero();
@@ -231,7 +231,7 @@ class ApplierTest {
         }
         assertThat(apply.executedUpTo()).isZero();
         apply.install(id);
-        assertThat(work()).contains(new Applier.Installed(restored(10, 77)));
+        assertThat(work()).contains(new Applier.Installed(restored(id, 77)));
     }
 
     @Test
@@ -295,9 +295,9 @@ class ApplierTest {
         assertThat(work()).containsExactly(new Applier.Unchanged(5));
     }
 
-    private static SnapshotRestorer.Restored restored(long slot, long writtenMillis) {
+    private static SnapshotRestorer.Restored restored(SnapshotStore.Id id, long writtenMillis) {
         return new SnapshotRestorer.Restored(
-                new SnapshotPart.Header(slot, 0, writtenMillis, 1, 0, FeatureLevels.NONE, null), 0, 0);
+                new SnapshotPart.Header(id.slot(), 0, writtenMillis, 1, 0, FeatureLevels.NONE, null), id.bytes(), 0);
     }
 
     /** Applies each command in a separate slot and returns the status and result of each. */

@@ -88,6 +88,8 @@ class TransportThreadLoopTest implements TransportThreadLoop.Loop, Transport.Hos
     void a_turn_runs_no_further_turn() {
         mailbox.add(loop -> assertThat(deliver(10)).isEqualTo(3));
         runTasks();
+        mailbox.wake();
+        runTasks();
 
         assertThat(handled).containsExactly(0, 1, 2);
     }
