@@ -48,6 +48,9 @@ final class HostRecovery {
 
     private static final String FILLER = "(filler)";
     private static final int HEALED_ELECTIONS = 4;
+
+    /** A replica whose log has grown gets no ticks for this many election timeouts ({@code TickScheduler}). */
+    private static final int LINGER_ELECTIONS = 4;
     /**
      * The time within which a group must choose a command while one host is unavailable, measured in election timeouts.
      * The limit allows for two delays: the election timeout may have grown eightfold, and a node that fetches a
@@ -112,10 +115,22 @@ final class HostRecovery {
      */
     void checkAllChoose(boolean proposesImmediately) {
         long[] responseNanos = {0}; // Responses that a fault has delayed may still arrive and raise the measurement.
+        long beganMicros = world.now();
         checkChoose("every group chooses a command", group -> true, proposesImmediately, () -> {
             responseNanos[0] = Math.max(responseNanos[0], measuredResponseNanos());
-            return elections(HEALED_ELECTIONS).plus(onSlowestClock(delayOfSlowLinks(responseNanos[0])));
+            return elections(HEALED_ELECTIONS)
+                    .plus(onSlowestClock(delayOfSlowLinks(responseNanos[0])))
+                    .plus(delayOfStaleFrames(beganMicros));
         });
+    }
+
+    /**
+     * {@return how much later a group recovers if a fault has delayed a frame beyond the restart of its sender} A
+     * follower that learns of a chosen slot from it takes its old leader to be busy, and pauses its timers.
+     */
+    Duration delayOfStaleFrames(long sinceMicros) {
+        long lateMicros = world.network.staleArrivalMicros - sinceMicros;
+        return lateMicros <= 0 ? Duration.ZERO : elections(LINGER_ELECTIONS).plusNanos(1_000 * lateMicros);
     }
 
     private long measuredResponseNanos() {

@@ -88,6 +88,9 @@ final class SimulatedNetwork {
     /** The filter that is applied to each frame when the frame is sent. Bulk frames are not filtered. */
     Filter filter = Filter.ALL;
 
+    /** When a frame last arrived from a process that had ended meanwhile; -1 if none has. */
+    long staleArrivalMicros = -1;
+
     /**
      * Whether a process calls {@link Transport.Receiver#onPeerExited}, as the real transport does, when it loses a
      * connection and its next attempt finds the peer down. Otherwise the members must wait for the election timeout.
@@ -588,6 +591,9 @@ final class SimulatedNetwork {
         } else if (admitted[from][to] != receiver.incarnationNumber()) {
             lost(flight.number, from, to, flight.parcel, "not connected");
         } else {
+            if (flight.incarnation != simulation.node(from).incarnationNumber()) {
+                staleArrivalMicros = simulation.now();
+            }
             receiver.receive(from, simulation.arrives(flight), flight.parcel.isBulk());
         }
     }

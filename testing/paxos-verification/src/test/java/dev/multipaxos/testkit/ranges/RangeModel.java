@@ -105,6 +105,7 @@ final class RangeModel implements World {
     private long nowNanos;
     private long order;
     private int inFlight; // commands that may still be executed
+    private int unanswered; // also counts the commands that wait for a batch, whose senders may have died
 
     private boolean isCalm = true;
     private double lateness;
@@ -177,7 +178,7 @@ final class RangeModel implements World {
         await(
                 "no command is in flight",
                 deadline.multipliedBy(400),
-                () -> inFlight == 0 && rangeScenario.haveClientsEnded());
+                () -> inFlight == 0 && unanswered == 0 && rangeScenario.haveClientsEnded());
         rangeScenario.checkEnd(Duration.ofNanos(40 * tickNanos).plusSeconds(10).plus(deadline.multipliedBy(20)));
     }
 
@@ -280,7 +281,10 @@ final class RangeModel implements World {
 
     @Override
     public CompletableFuture<Response> propose(int group, Request command) {
-        return network.propose(group, command);
+        unanswered++;
+        CompletableFuture<Response> response = network.propose(group, command);
+        var unused = response.whenComplete((done, failure) -> unanswered--);
+        return response;
     }
 
     @Override
