@@ -31,6 +31,33 @@ class LivenessCheckTest {
     private static final Pattern NODE = Pattern.compile("node (\\d+)");
     private static final Pattern ENDED = Pattern.compile("call (\\d+) ended");
 
+    @Test
+    void only_a_frame_from_before_the_restart_of_its_sender_gives_groups_more_time() {
+        SteppedHosts world = new SteppedHosts(1);
+        HostRecovery checks = new HostRecovery(world);
+        world.bootstrap(3);
+        world.createMany(1);
+        long began = world.now();
+
+        restartAfterCommand(world, world.leader("g0"));
+        checks.checkAllChoose(true);
+        assertThat(checks.delayOfStaleFrames(began)).isZero();
+
+        int leader = world.leader("g0");
+        world.network.delay(leader % 3 + 1, world.now() + 500_000, message -> true);
+        restartAfterCommand(world, leader);
+        assertThat(checks.delayOfStaleFrames(began)).isGreaterThan(world.elections(4));
+        assertThat(checks.delayOfStaleFrames(world.now())).isZero();
+    }
+
+    private static void restartAfterCommand(SteppedHosts world, int host) {
+        world.await(world.propose(host, "g0"));
+        world.pass(world.timing.tick());
+        world.host(host).kill();
+        world.host(host).start();
+        world.pass(Duration.ofSeconds(1));
+    }
+
     /** Each further command would outdate the snapshot that a lagging node is fetching. */
     @Test
     void a_node_that_waits_for_a_slow_transfer_is_not_called_again_until_it_has_caught_up() {
