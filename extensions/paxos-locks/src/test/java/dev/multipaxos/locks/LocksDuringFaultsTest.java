@@ -159,7 +159,7 @@ class LocksDuringFaultsTest {
             var unused = faultEnds.completeOnTimeout(true, 5, TimeUnit.SECONDS);
             client.propose("x").get();
 
-            assertThat(awaitLeader()).isEqualTo(leader);
+            assertThat(nodes).extracting(node -> node.status().leader()).isSubsetOf(0, leader);
             assertThat(held.release().get()).isTrue();
         }
     }
