@@ -85,6 +85,17 @@ class TlsFilesTest {
         assertThat(read(over.files(directory, authority)).flaw()).contains("is not trusted");
     }
 
+    @Test
+    void a_client_certificate_with_extended_key_usages_needs_client_auth() throws IOException {
+        String client = "multipaxos://orders/client/billing";
+        assertThat(read(authority.signFor(2, client).files(directory, authority))
+                        .flaw())
+                .isNull();
+        assertThat(read(authority.signFor(1, client).files(directory, authority))
+                        .flaw())
+                .contains("lacks clientAuth");
+    }
+
     /**
      * {@return the key inside a PKCS #8 structure} Older programs write this bare key without the surrounding
      * structure.

@@ -28,6 +28,8 @@ public record LoadedTlsContext(
         SslContext serverContext,
         SslContext clientContext) {
 
+    private static final String CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
+    private static final String ANY_USAGE = "2.5.29.37.0";
     private static final String[] PROTOCOLS = {"TLSv1.3", "TLSv1.2"};
 
     /**
@@ -71,7 +73,7 @@ public record LoadedTlsContext(
     /**
      * {@return why peers would reject this process's certificate; null if no reason is detectable locally} All members
      * trust the same CAs, so a node's chain is fully validated. A client's certificate may come from a CA that the
-     * client itself does not trust, so only the certificate's dates are checked.
+     * client itself does not trust, so only the certificate's dates and usage are checked.
      */
     public @Nullable String flaw() {
         if (names.isMember()) {
@@ -79,7 +81,9 @@ public record LoadedTlsContext(
         }
         try {
             credentials.certificate().checkValidity();
-            return null;
+            List<String> usages = credentials.certificate().getExtendedKeyUsage();
+            boolean isUsable = usages == null || usages.contains(CLIENT_AUTH) || usages.contains(ANY_USAGE);
+            return isUsable ? null : "its extended key usage lacks clientAuth";
         } catch (CertificateException e) {
             return new DiagnosticTrustManager.UntrustedCertificateException(credentials.certificate(), e).getMessage();
         }

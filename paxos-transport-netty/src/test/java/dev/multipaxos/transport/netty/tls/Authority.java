@@ -102,6 +102,14 @@ public final class Authority {
         return new Signed(own.getPrivate(), certificate(subject, own, now.minus(LONG), now.plus(LONG), false, uris));
     }
 
+    /** {@return a certificate with one extended key usage: 1 for {@code serverAuth}, or 2 for {@code clientAuth}} */
+    public Signed signFor(int usage, String... uris) {
+        KeyPair own = keys("EC", 256);
+        byte[] usages = extension(0x25, Der.of(0x30, oid(0x2b, 6, 1, 5, 5, 7, 3, usage)));
+        Instant now = Instant.now();
+        return new Signed(own.getPrivate(), certificate("limited", own, now.minus(LONG), now.plus(LONG), usages, uris));
+    }
+
     public Signed sign(KeyPair keys, Instant until, String... uris) {
         Instant from = Instant.now().minus(LONG);
         return new Signed(
@@ -121,6 +129,11 @@ public final class Authority {
     private X509Certificate certificate(
             String subject, KeyPair keys, Instant from, Instant until, boolean signs, String... uris) {
         byte[] basics = extension(0x13, Der.of(0x30, signs ? Der.of(0x01, new byte[] {-1}) : new byte[0]));
+        return certificate(subject, keys, from, until, basics, uris);
+    }
+
+    private X509Certificate certificate(
+            String subject, KeyPair keys, Instant from, Instant until, byte[] extension, String... uris) {
         byte[][] names = Arrays.stream(uris)
                 .map(uri -> Der.of(
                         uri.startsWith("DNS:") ? 0x82 : 0x86,
@@ -136,7 +149,7 @@ public final class Authority {
                 Der.of(0x30, time(from), time(until)),
                 name(subject),
                 keys.getPublic().getEncoded(),
-                Der.of(0xa3, Der.of(0x30, basics, alternatives)));
+                Der.of(0xa3, Der.of(0x30, extension, alternatives)));
         try {
             Signature signature = Signature.getInstance("SHA256withECDSA");
             signature.initSign(this.keys.getPrivate());
