@@ -11,11 +11,10 @@ import org.rocksdb.Cache;
 import org.rocksdb.DBOptions;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.WriteOptions;
-import org.slf4j.Logger;
 
 /** Creates and owns the native options of one database: defaults, the application's settings, and required values. */
 final class DatabaseOptions implements AutoCloseable {
-    private static final Logger LOG = OneLineLog.of(DatabaseOptions.class);
+    private static final OneLineLog LOG = OneLineLog.of(DatabaseOptions.class);
     private static final Set<String> WARNED = ConcurrentHashMap.newKeySet(); // options, across all stores
 
     /** RocksDB's Java API cannot remove a row cache once it is set. */
@@ -75,6 +74,9 @@ final class DatabaseOptions implements AutoCloseable {
                     .setTableCacheNumshardbits(1);
         }
         generalChanges.addAll(changes(options, () -> store.customize(options)));
+        if (options.allowMmapWrites()) {
+            options.setAllowFAllocate(true); // RocksDB would write to pages beyond the end of the file, and crash.
+        }
         refuseIf(
                 !options.walDir().isEmpty() || !options.dbPaths().isEmpty(),
                 "setWalDir and setDbPaths",

@@ -53,6 +53,7 @@ record Tuning(String setter, Consumer<DBOptions> general, Consumer<ColumnFamilyO
             ofDatabase("setTwoWriteQueues", options -> options.setTwoWriteQueues(true)),
             ofDatabase("setAllow2pc", options -> options.setAllow2pc(true)),
             ofDatabase("setAllowIngestBehind", options -> options.setAllowIngestBehind(true)),
+            ofDatabase("setAllowMmapWrites", options -> options.setAllowMmapWrites(true)),
             ofDatabase("setUseDirectReads", options -> options.setUseDirectReads(true)),
             ofDatabase("setPersistStatsToDisk", options -> options.setPersistStatsToDisk(true)),
             ofDatabase("setEnv", options -> options.setEnv(new RocksMemEnv(Env.getDefault()))),
