@@ -138,6 +138,24 @@ class SqlDatabaseTest {
     }
 
     @Test
+    void a_migration_may_have_any_line_ends() {
+        String script =
+                "-- Notes\nCREATE TABLE note( -- one column\ntext);\nINSERT INTO note VALUES('a -- \r b'); -- end\n";
+
+        assertThat(trio.member(1).migrate("002", script.replace('\n', '\r'))).isTrue();
+
+        assertThat(trio.member(1)
+                        .query(Consistency.LINEARIZABLE, "SELECT text FROM note")
+                        .get(0)
+                        .getString("text"))
+                .isEqualTo("a -- \r b");
+        assertThat(trio.member(1).migrate("002", script)).isFalse();
+        assertThat(trio.member(1).migrate("002", script.replace("\n", "\r\n"))).isFalse();
+        assertThat(trio.member(1).migrate("002", "-- A stray\rreturn\n" + script))
+                .isFalse();
+    }
+
+    @Test
     void a_migration_runs_once_however_often_it_is_called() {
         assertThat(trio.member(2)
                         .migrate(

@@ -33,7 +33,7 @@ public record MigrationScript(List<String> statements, boolean foreignKeysOff, B
         boolean changesWhileOff = false;
         SqlText needsForeignKeys = null;
         for (String script : scripts) {
-            for (SqlText statement : SqlText.statements(script)) {
+            for (SqlText statement : SqlText.statementsOfFile(script)) {
                 add(digest, statement);
                 ParsedStatement parsed = ParsedStatement.of(statement);
                 Kind kind = parsed.kind();
@@ -72,7 +72,7 @@ public record MigrationScript(List<String> statements, boolean foreignKeysOff, B
     /** {@return the {@link #digest} of scripts, without checking their statements} */
     public static ByteString digestOf(List<String> scripts) {
         MessageDigest digest = Cells.sha256();
-        scripts.forEach(script -> SqlText.statements(script).forEach(statement -> add(digest, statement)));
+        scripts.forEach(script -> SqlText.statementsOfFile(script).forEach(statement -> add(digest, statement)));
         return ByteString.copyFrom(digest.digest());
     }
 

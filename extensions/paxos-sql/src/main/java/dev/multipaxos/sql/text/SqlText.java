@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A SQL statement's original text and its tokens. Like SQLite's tokenizer, it recognizes comments, quoted names and
@@ -47,6 +48,8 @@ public record SqlText(String text, List<Token> tokens) {
     private static final class Scanner {
         private final String script;
         private int at;
+        private @Nullable StringBuilder withLineFeeds; // null unless a CR may end a comment
+        private int lastLineFeed;
 
         Scanner(String script) {
             this.script = script;
@@ -96,7 +99,7 @@ public record SqlText(String text, List<Token> tokens) {
                 if (c <= ' ' || c == '\uFEFF') {
                     at++;
                 } else if (script.startsWith("--", at)) {
-                    at = after("\n", at);
+                    at = afterLineComment();
                 } else if (script.startsWith("/*", at)) {
                     at = after("*/", at + 2);
                 } else {
@@ -104,6 +107,15 @@ public record SqlText(String text, List<Token> tokens) {
                 }
             }
             return false;
+        }
+
+        private int afterLineComment() {
+            int carriageReturn = withLineFeeds == null || at < lastLineFeed ? -1 : script.indexOf('\r', at);
+            if (withLineFeeds == null || carriageReturn < 0) {
+                return after("\n", at);
+            }
+            withLineFeeds.setCharAt(carriageReturn, '\n');
+            return carriageReturn + 1;
         }
 
         private int after(String end, int from) {
@@ -159,6 +171,22 @@ public record SqlText(String text, List<Token> tokens) {
     /** {@return the statements of a script, without the semicolons between them} */
     public static List<SqlText> statements(String script) {
         return new Scanner(script).all();
+    }
+
+    /**
+     * Splits a script whose lines may end in CR alone. SQLite ends a comment only at a line feed, and so would ignore the
+     * rest of such a script. A comment that no line feed follows therefore ends at the next CR.
+     */
+    public static List<SqlText> statementsOfFile(String script) {
+        Scanner scanner = new Scanner(script);
+        scanner.lastLineFeed = script.lastIndexOf('\n');
+        if (script.lastIndexOf('\r') <= scanner.lastLineFeed) {
+            return scanner.all();
+        }
+        StringBuilder converted = new StringBuilder(script);
+        scanner.withLineFeeds = converted;
+        scanner.all();
+        return statements(converted.toString());
     }
 
     /** {@return the offset after the last token} Only comments follow it, and the last of them may be unterminated. */
