@@ -80,6 +80,30 @@ class ReadMemoryTest {
     }
 
     @Test
+    void a_read_that_does_not_stay_open_succeeds_at_the_limit_and_makes_no_room_for_others() throws SQLException {
+        Connection holder = readOnly(Route.LEADER);
+        List<Connection> holders = List.of(holder, readOnly(Route.LEADER), readOnly(Route.LEADER));
+        for (String sql : List.of("SELECT n FROM t ORDER BY n", "SELECT n FROM t")) {
+            assertState("53000", () -> {
+                for (int i = 0; i < 700; i++) {
+                    openResult(holders.get(i % 3), sql);
+                }
+            });
+        }
+        for (Route route : List.of(Route.LEADER, Route.REMOTE)) {
+            try (Connection other = cluster.connect(route);
+                    Statement insert = other.createStatement()) {
+                assertThat(query(other, "SELECT 1")).isEqualTo("1");
+                insert.executeUpdate("INSERT INTO t VALUES(4)", Statement.RETURN_GENERATED_KEYS);
+                assertThat(JdbcCluster.rows(insert.getGeneratedKeys()))
+                        .isEqualTo(query(other, "SELECT max(rowid) FROM t"));
+                assertState("53000", () -> openResult(other, "SELECT n FROM t"));
+                assertState("53000", () -> query(readOnly(route), "SELECT n FROM t"));
+            }
+        }
+    }
+
+    @Test
     void results_that_do_not_sort_reserve_little_more_than_a_row() throws SQLException {
         List<Connection> readers = new ArrayList<>();
         for (int i = 0; i < 8; i++) {
@@ -182,7 +206,7 @@ class ReadMemoryTest {
         assertThat(cacheKib).hasSizeGreaterThan(800).startsWith(32L << 10);
         assertThat(cacheKib.stream().mapToLong(kib -> kib).sum()).isLessThan(576 << 10);
         try (Connection writer = cluster.connect(Route.REMOTE)) {
-            assertState("53000", () -> query(writer, "SELECT n FROM t"));
+            assertState("53000", () -> openResult(writer, "SELECT n FROM t"));
             assertThat(update(writer, "INSERT INTO t VALUES(4)")).isOne();
         }
         assertThat(cluster.leader().node().snapshot().join()).isPositive();

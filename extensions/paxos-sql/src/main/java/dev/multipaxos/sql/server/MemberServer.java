@@ -38,7 +38,6 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * One member's server, which handles the sessions of this process and the calls of other processes. Writes go to the
@@ -46,7 +45,7 @@ import org.slf4j.Logger;
  * this process runs on the caller's thread, and a read from another process runs on a thread pool.
  */
 public final class MemberServer implements Endpoint, AutoCloseable {
-    private static final Logger LOG = OneLineLog.of(MemberServer.class);
+    private static final OneLineLog LOG = OneLineLog.of(MemberServer.class);
     private static final int READ_THREADS = 32;
 
     /** The parts of the state machine that the server uses. */
@@ -103,8 +102,9 @@ public final class MemberServer implements Endpoint, AutoCloseable {
         return new ForwardingChannel(new LocalChannel(remote), remote, cluster.link());
     }
 
-    private ReadServer.SharedSnapshot snapshot(Consistency consistency) {
-        Readers.Opening opening = new Readers.Opening();
+    private ReadServer.SharedSnapshot snapshot(Read read) {
+        Consistency consistency = Consistency.valueOf(read.getConsistency());
+        Readers.Opening opening = new Readers.Opening(read.getSnapshot() != Read.Snapshot.OWN);
         try {
             return new ReadServer.SharedSnapshot(
                     opening,
@@ -171,8 +171,7 @@ public final class MemberServer implements Endpoint, AutoCloseable {
     private Response readAll(Rehearse request, ReadServer.SharedSnapshot snapshot) {
         Response.Builder all = Response.newBuilder();
         long bytes = 0;
-        try (ReadServer reads =
-                new ReadServer(consistency -> snapshot, retryTimeout().toMillis())) {
+        try (ReadServer reads = new ReadServer(any -> snapshot, retryTimeout().toMillis())) {
             for (Statement statement : request.getStatementsList()) {
                 Read.Builder read = Read.newBuilder()
                         .setConsistency(Consistency.LOCAL.name())

@@ -1,6 +1,5 @@
 package dev.multipaxos.sql.server;
 
-import dev.multipaxos.Consistency;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.proto.SqlProto.Read;
 import dev.multipaxos.sql.proto.SqlProto.Response;
@@ -28,14 +27,13 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Executes the reads of one caller on read-only SQLite connections, and holds that caller's cursors and snapshot. The
  * reads run on the calling thread.
  */
 final class ReadServer implements AutoCloseable {
-    private static final Logger LOG = OneLineLog.of(ReadServer.class);
+    private static final OneLineLog LOG = OneLineLog.of(ReadServer.class);
     private static final int PAGE_BYTES = 256 << 10;
     private static final int CURSORS_MAX = 256;
     private static final Response LOST =
@@ -87,7 +85,7 @@ final class ReadServer implements AutoCloseable {
         }
     }
 
-    private final Function<Consistency, SharedSnapshot> snapshots;
+    private final Function<Read, SharedSnapshot> snapshots;
     private final long defaultTimeoutMillis;
     private final ReentrantLock lock = new ReentrantLock(); // guards the cursors and the snapshot
     private final Map<Long, OpenCursor> cursors = new HashMap<>();
@@ -99,10 +97,10 @@ final class ReadServer implements AutoCloseable {
     /**
      * Creates a server.
      *
-     * @param snapshots begins a snapshot, and throws {@link PaxosException} if it cannot
+     * @param snapshots begins the snapshot of a read, and throws {@link PaxosException} if it cannot
      * @param defaultTimeoutMillis the longest time to produce a page, unless the statement sets another
      */
-    ReadServer(Function<Consistency, SharedSnapshot> snapshots, long defaultTimeoutMillis) {
+    ReadServer(Function<Read, SharedSnapshot> snapshots, long defaultTimeoutMillis) {
         this.snapshots = snapshots;
         this.defaultTimeoutMillis = defaultTimeoutMillis;
     }
@@ -165,7 +163,7 @@ final class ReadServer implements AutoCloseable {
     private Response open(Read read, BooleanSupplier cancelled) {
         Statement statement = read.getStatement();
         if (read.getSnapshot() == Read.Snapshot.BEGIN) {
-            snapshot = snapshots.apply(Consistency.valueOf(read.getConsistency()));
+            snapshot = snapshots.apply(read);
         } else if (read.getSnapshot() == Read.Snapshot.CONTINUE && snapshot == null) {
             return LOST;
         }
@@ -184,7 +182,7 @@ final class ReadServer implements AutoCloseable {
         }
         SharedSnapshot used = snapshot;
         if (used == null || read.getSnapshot() == Read.Snapshot.OWN) {
-            used = snapshots.apply(Consistency.valueOf(read.getConsistency()));
+            used = snapshots.apply(read);
         } else {
             used.users++;
         }

@@ -87,7 +87,7 @@ final class ReadMemory {
     /**
      * Reserves the memory of a new connection.
      *
-     * @param mayRefuse false for the library's own reads, which callers must not be able to prevent
+     * @param mayRefuse false for a read that does not stay open, which other callers must not be able to prevent
      * @throws SqlFailure if it would exceed the limit
      */
     Account open(boolean mayRefuse) {
@@ -98,6 +98,11 @@ final class ReadMemory {
             account.add(CONNECTION_BYTES + CACHE_BYTES_MIN);
         }
         return account;
+    }
+
+    /** {@return whether reads that could not be refused have exceeded the limit} */
+    synchronized boolean isExceeded() {
+        return reservedBytes > LIMIT_BYTES;
     }
 
     synchronized boolean isNearlyExhausted() {
