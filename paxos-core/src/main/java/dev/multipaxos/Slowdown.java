@@ -15,7 +15,7 @@ public record Slowdown(int member, Cause cause, String detail) {
 
     /** The kind of a slowdown. Later versions may add constants. */
     public enum Cause {
-        /** The member's state machine is stuck at a command that another member has applied. */
+        /** The member's state machine is stuck, in a command, a query or a snapshot, while another member is ahead. */
         APPLY_HANGS,
         /** The member's state machine takes several times as long per command as another member's. */
         APPLY_SLOW,

@@ -231,7 +231,7 @@ class GoldenBytesTest {
                 new ControlMessage.Fitness(
                         new ControlMessage.Fitness.Purpose(true, true, true, false, 2),
                         true,
-                        new ControlMessage.Fitness.Apply(3, 4, 5, 6, 7, true),
+                        new ControlMessage.Fitness.Apply(3, 4, 5, 6, 7, true, false),
                         new ControlMessage.Fitness.Machine(8, 9, Map.of(2, 10L)),
                         new ControlMessage.Fitness.Echo(-11, 12, 13)));
         peer(all, "Probe", new ControlMessage.Probe(-5, false, false, 0));

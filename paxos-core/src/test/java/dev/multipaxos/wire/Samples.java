@@ -299,7 +299,7 @@ final class Samples {
                         random.nextInt(9)),
                 random.nextBoolean(),
                 new ControlMessage.Fitness.Apply(
-                        number(), number(), number(), number(), number(), random.nextBoolean()),
+                        number(), number(), number(), number(), number(), random.nextBoolean(), random.nextBoolean()),
                 new ControlMessage.Fitness.Machine(number(), number(), distances),
                 new ControlMessage.Fitness.Echo(anyLong(), anyLong(), number()));
     }

@@ -20,6 +20,7 @@ public final class ApplyStall {
     private volatile long progressNanos; // 0 before the first slot
     private volatile long runningSinceNanos; // 0 while the state machine has no thread or no work
     private volatile boolean isSlotLong;
+    private volatile boolean isCapturing;
 
     /** Reports that a chosen slot waits for its execution. */
     public void onQueued(long slot, long nowNanos) {
@@ -51,6 +52,16 @@ public final class ApplyStall {
         if (isSlotLong) {
             isSlotLong = false;
         }
+    }
+
+    /** Reports whether the state machine is capturing its state for a snapshot. */
+    void onCapturing(boolean captures) {
+        isCapturing = captures;
+    }
+
+    /** {@return whether the state machine is capturing its state for a snapshot} */
+    public boolean isCapturing() {
+        return isCapturing;
     }
 
     /** Asks the current slot to report the progress of its commands, even if they are too cheap to be timed. */

@@ -22,6 +22,7 @@ final class ApplyGauge {
 
     private long executed;
     private long stallNanos;
+    private boolean isCapturing;
     private volatile long lagNanos;
     private long updatedNanos;
     private long resumedNanos; // The end of the last gap between two samples.
@@ -58,6 +59,7 @@ final class ApplyGauge {
             resumedNanos = nowNanos;
         }
         executed = executedUpTo.getAsLong();
+        isCapturing = timer.stall().isCapturing();
         stallNanos = timer.stall().waitingNanos(nowNanos);
         if (nowNanos - resumedNanos < rules.periodNanos()) {
             stallNanos = Math.min(stallNanos, gapNanos);
@@ -88,7 +90,13 @@ final class ApplyGauge {
     /** {@return the state as of the last sample} */
     Fitness.Apply report() {
         return new Fitness.Apply(
-                executed, stallNanos, lagNanos, commandNanos, timer.slowestSlotNanos(updatedNanos), isHeavy);
+                executed,
+                stallNanos,
+                lagNanos,
+                commandNanos,
+                timer.slowestSlotNanos(updatedNanos),
+                isHeavy,
+                isCapturing);
     }
 
     boolean isHeavy() {

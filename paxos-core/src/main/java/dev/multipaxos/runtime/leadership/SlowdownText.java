@@ -12,15 +12,20 @@ final class SlowdownText {
 
     static Slowdown hang(FitnessReports reports, Cause cause, Candidate one) {
         int member = reports.processOf(one.member());
-        return new Slowdown(
-                member,
-                cause,
-                cause == Cause.DISK_HANGS
-                        ? "a disk write of member " + member + " has been in progress for "
-                                + time(one.machine().diskStallNanos())
-                        : "the state machine of member " + member + " has been stuck for "
-                                + time(one.apply().stallNanos()) + " at slot "
-                                + (one.apply().executedUpTo() + 1) + ", which another member has applied");
+        String stall = time(one.apply().stallNanos());
+        String detail;
+        if (cause == Cause.DISK_HANGS) {
+            detail = "a disk write of member " + member + " has been in progress for "
+                    + time(one.machine().diskStallNanos());
+        } else if (one.apply().isCapturing()) {
+            detail = "the state machine of member " + member + " has kept commands waiting for " + stall
+                    + " to capture a snapshot. Make snapshot() return quickly, and leave slow work to the Snapshot"
+                    + " that it returns (docs/guide/snapshots.md)";
+        } else {
+            detail = "the state machine of member " + member + " has been stuck for " + stall + " at slot "
+                    + (one.apply().executedUpTo() + 1) + ", which another member has applied";
+        }
+        return new Slowdown(member, cause, detail);
     }
 
     static String backlog(FitnessReports reports, Candidate leader, long inheritedUpTo) {

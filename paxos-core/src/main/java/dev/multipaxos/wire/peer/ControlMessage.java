@@ -232,6 +232,7 @@ public sealed interface ControlMessage {
          * @param commandNanos the recent mean time to apply a command; 0 if unknown
          * @param slowestSlotNanos the time to apply the slowest recent slot
          * @param isHeavy whether applying takes long enough to limit throughput or latency
+         * @param isCapturing whether the state machine is capturing its state for a snapshot
          */
         public record Apply(
                 long executedUpTo,
@@ -239,8 +240,9 @@ public sealed interface ControlMessage {
                 long lagNanos,
                 long commandNanos,
                 long slowestSlotNanos,
-                boolean isHeavy) {
-            public static final Apply UNKNOWN = new Apply(0, 0, 0, 0, 0, false);
+                boolean isHeavy,
+                boolean isCapturing) {
+            public static final Apply UNKNOWN = new Apply(0, 0, 0, 0, 0, false, false);
         }
 
         /**

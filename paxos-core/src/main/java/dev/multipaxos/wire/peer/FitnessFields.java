@@ -31,6 +31,7 @@ final class FitnessFields {
                 .setCommandNanos(report.apply().commandNanos())
                 .setSlowestSlotNanos(report.apply().slowestSlotNanos())
                 .setApplyIsHeavy(report.apply().isHeavy())
+                .setApplyIsCapturing(report.apply().isCapturing())
                 .setDiskDelayNanos(report.machine().diskDelayNanos())
                 .setDiskStallNanos(report.machine().diskStallNanos())
                 .setSentNanos(report.echo().sentNanos())
@@ -55,7 +56,8 @@ final class FitnessFields {
                         duration(proto.getLagNanos()),
                         duration(proto.getCommandNanos()),
                         duration(proto.getSlowestSlotNanos()),
-                        proto.getApplyIsHeavy()),
+                        proto.getApplyIsHeavy(),
+                        proto.getApplyIsCapturing()),
                 new Fitness.Machine(
                         duration(proto.getDiskDelayNanos()), duration(proto.getDiskStallNanos()), distances(proto)),
                 new Fitness.Echo(proto.getSentNanos(), proto.getEchoedNanos(), duration(proto.getHeldNanos())));

@@ -9,10 +9,12 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import dev.multipaxos.NodeHealth.Reason;
+import dev.multipaxos.fixtures.Warnings;
 import dev.multipaxos.runtime.monitoring.HealthLog;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -82,6 +84,37 @@ class ApplyHealthTest {
                         .doesNotContain("per command");
             });
         }
+    }
+
+    @Test
+    void a_slow_snapshot_is_named_with_its_remedy_and_a_later_hang_is_not_taken_for_one() {
+        EfficiencyTrial.run((trial, cluster) -> {
+            cluster.start();
+            int slow = cluster.leader();
+            int other = cluster.others(slow).get(0);
+            new OpenLoopClient(cluster, () -> other, BYTES, 10);
+            cluster.pass(SECOND);
+            cluster.node(slow).captureMicros = 4 * SECOND;
+            try (Warnings warnings = new Warnings()) {
+                CompletableFuture<Long> snapshot = cluster.node(slow).snapshot(0);
+                cluster.node(slow).wakeLoop();
+                cluster.pass(3 * SECOND);
+
+                assertThat(warnings.lines())
+                        .anyMatch(line ->
+                                line.matches(".* transfers its leadership: .* to capture a snapshot\\. Make .*"))
+                        .noneMatch(line -> line.contains("stuck"));
+                if (cluster.node(slow) instanceof ResourceNode) {
+                    assertThat(problems(cluster, other)).contains("to capture a snapshot");
+                    cluster.await(snapshot);
+                    cluster.node(slow).applyMicros = ResourceProcess.FOREVER;
+                    cluster.pass(4 * SECOND);
+                    assertThat(problems(cluster, other))
+                            .contains("has been stuck")
+                            .doesNotContain("snapshot");
+                }
+            }
+        });
     }
 
     @Test

@@ -91,6 +91,9 @@ class CostlyMachine implements StateMachine<Bytes, Long> {
 
     @Override
     public Snapshot snapshot() {
+        if (process.captureMicros > 0) {
+            SuspendableThread.spend(process.captureMicros);
+        }
         long captured = count;
         return out -> {
             new DataOutputStream(out).writeLong(captured);

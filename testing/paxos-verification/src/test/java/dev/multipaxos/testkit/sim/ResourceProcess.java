@@ -35,6 +35,9 @@ abstract class ResourceProcess extends SimulatedProcess {
     /** The time that {@code apply} takes for one command. */
     long applyMicros;
 
+    /** The time that {@code snapshot} takes. */
+    long captureMicros;
+
     /** The time that an fsync takes, in addition to the time for its bytes. */
     long fsyncMicros = 1_000;
 
@@ -215,7 +218,7 @@ abstract class ResourceProcess extends SimulatedProcess {
             if (!isBusy && hasWork.getAsBoolean()) {
                 isBusy = true;
                 after(1 + cluster.random.nextInt(stepMicros), () -> {
-                    if (thread == null || applyMicros == 0) {
+                    if (thread == null || (applyMicros == 0 && captureMicros == 0)) {
                         takeStep();
                     } else {
                         thread.begin(this::takeStep);
