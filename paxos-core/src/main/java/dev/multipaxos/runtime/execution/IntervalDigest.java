@@ -35,7 +35,7 @@ public record IntervalDigest(
     record ExecutedCommand(long slot, long session, long sequence) {
         @Override
         public String toString() {
-            return "command " + sequence + " of session " + Long.toHexString(session) + " in slot " + slot;
+            return "command " + sequence + " of session " + session + " in slot " + slot;
         }
     }
 

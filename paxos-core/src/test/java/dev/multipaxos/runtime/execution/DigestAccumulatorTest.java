@@ -132,7 +132,7 @@ class DigestAccumulatorTest {
                 answers[other][0] = 1;
                 String named = own.firstDifference(interval(answers).digest(0));
                 if (count < 1_024) {
-                    assertThat(named).isEqualTo("command " + (100 + other) + " of session ab in slot " + (other + 1));
+                    assertThat(named).isEqualTo("command " + (100 + other) + " of session 171 in slot " + (other + 1));
                 } else {
                     assertThat(named).matches("one of the \\d\\d? commands .*");
                     long first = number(named, "after command (\\d+) .*");

@@ -99,7 +99,7 @@ class DifferingCopiesTest {
         StorageRefused failure = cluster.member(3).failure();
         assertThat(failure)
                 .hasMessageContaining("node 3 has diverged from the majority: members differ in the results of slots ")
-                .hasMessageMatching(".* is that of command \\d+ of session [0-9a-f]+ in slot \\d+\\. .*");
+                .hasMessageMatching(".* is that of command \\d+ of session \\d+ in slot \\d+\\. .*");
         assertThat(cluster.differences())
                 .isNotEmpty()
                 .allMatch(what -> what.matches(".* nodes \\[1, 2] computed [0-9a-f]+, \\[3] computed [0-9a-f]+\\. .*"));
