@@ -139,6 +139,18 @@
                 <arg>-Xlint:all,-processing</arg>
               </compilerArgs>
             </configuration>
+            <executions>
+              <execution>
+                <!-- The tests of the tutorial's page are in a directory that its reader does not copy. -->
+                <id>default-testCompile</id>
+                <configuration>
+                  <compileSourceRoots>
+                    <root>${basedir}/src/test/java</root>
+                    <root>${basedir}/src/page/java</root>
+                  </compileSourceRoots>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
