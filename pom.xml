@@ -109,9 +109,10 @@
     <rocksdb.version>11.8.1</rocksdb.version>
     <sqlite.version>3.54.1.0</sqlite.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <!-- The oldest supported versions, those of Spring Boot 3.0. The transport is also tested with them, and NettyVersion checks the first. -->
+    <!-- The oldest supported versions: SLF4J's is that of Spring Boot 2.7, and the others those of 3.0. The transport is also tested with them, and NettyVersion checks the first. -->
     <netty.oldest.version>4.1.85.Final</netty.oldest.version>
-    <slf4j.oldest.version>2.0.4</slf4j.oldest.version>
+    <slf4j.oldest.version>1.7.36</slf4j.oldest.version>
+    <logback.oldest.version>1.2.13</logback.oldest.version>
     <jackson.oldest.version>2.14.1</jackson.oldest.version>
 
     <!-- Examples and tools -->
@@ -382,6 +383,8 @@
                   <exclude>io.netty:netty-transport-native-unix-common</exclude>
                   <exclude>com.google.protobuf:protobuf-java</exclude>
                   <exclude>org.slf4j:slf4j-api</exclude>
+                  <exclude>ch.qos.logback:logback-classic</exclude>
+                  <exclude>ch.qos.logback:logback-core</exclude>
                 </classpathDependencyExcludes>
                 <additionalClasspathDependencies>
                   <dependency>
@@ -404,6 +407,17 @@
                     <groupId>org.slf4j</groupId>
                     <artifactId>slf4j-api</artifactId>
                     <version>${slf4j.oldest.version}</version>
+                  </dependency>
+                  <dependency>
+                    <groupId>ch.qos.logback</groupId>
+                    <artifactId>logback-classic</artifactId>
+                    <version>${logback.oldest.version}</version>
+                    <exclusions>
+                      <exclusion>
+                        <groupId>org.slf4j</groupId>
+                        <artifactId>slf4j-api</artifactId>
+                      </exclusion>
+                    </exclusions>
                   </dependency>
                 </additionalClasspathDependencies>
               </configuration>

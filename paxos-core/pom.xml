@@ -64,6 +64,20 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- The tests of logging -->
+            <id>oldest-libraries</id>
+            <phase>${test.oldest.phase}</phase>
+            <configuration>
+              <groups>oldest-libraries</groups>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 </project>

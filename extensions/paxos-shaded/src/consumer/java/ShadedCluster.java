@@ -1,10 +1,18 @@
 import com.google.protobuf.Int64Value;
 import dev.multipaxos.Codec;
+import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.codecs.Protobuf;
+import dev.multipaxos.locks.FencedLock;
+import dev.multipaxos.locks.Locks;
 import dev.multipaxos.settings.PaxosSettings;
+import dev.multipaxos.testkit.LocalNetwork;
+import dev.multipaxos.testkit.MemoryStorage;
+import dev.multipaxos.testkit.sim.Simulation;
+import dev.multipaxos.testkit.sim.SimulationConfig;
+import dev.multipaxos.testkit.sim.Workload;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.util.Version;
 import java.io.IOException;
@@ -14,8 +22,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 
-/** Runs three members on the shaded jar, while the application uses its own protobuf-java and Netty. */
+/** Runs three members, a lock and the test kit on the shaded jar, beside the application's own libraries. */
 public final class ShadedCluster implements StateMachine<Int64Value, Int64Value> {
     private long sum;
 
@@ -35,7 +44,7 @@ public final class ShadedCluster implements StateMachine<Int64Value, Int64Value>
         sum = Int64Value.parseFrom(in).getValue();
     }
 
-    public static void main(String[] args) throws IOException {
+    public static void main(String[] args) throws Exception {
         PooledByteBufAllocator.DEFAULT.buffer().release();
         String members;
         try (var a = new ServerSocket(0);
@@ -62,10 +71,58 @@ public final class ShadedCluster implements StateMachine<Int64Value, Int64Value>
             if (total != 3) {
                 throw new AssertionError("expected the sum 3, but found " + total);
             }
+            lock(nodes.get(0), nodes.get(1));
             System.out.println("Three members agreed. The application uses "
                     + Version.identify().get("netty-common"));
         } finally {
             nodes.forEach(PaxosNode::close);
         }
+        useTestKit(codec);
+    }
+
+    private static void lock(PaxosNode<?, ?> first, PaxosNode<?, ?> second) throws Exception {
+        long highest = 0;
+        for (PaxosNode<?, ?> node : List.of(first, second)) {
+            try (Locks locks = Locks.on(node).start();
+                    FencedLock lock = locks.acquire("printer")) {
+                if (lock.token() <= highest) {
+                    throw new AssertionError("the token " + lock.token() + " follows " + highest);
+                }
+                highest = lock.token();
+            }
+        }
+    }
+
+    private static void useTestKit(Codec<Int64Value> codec) {
+        try (var node = PaxosNode.builder(new ShadedCluster(), codec, codec)
+                .member(1, Membership.of("1=local:1"))
+                .storage(new MemoryStorage())
+                .transport(new LocalNetwork(1).transport(1))
+                .start()) {
+            node.propose(Int64Value.of(1), Duration.ofMinutes(2)).join();
+        }
+        Workload<Int64Value, Int64Value> workload = new Workload<>() {
+            @Override
+            public StateMachine<Int64Value, Int64Value> stateMachine() {
+                return new ShadedCluster();
+            }
+
+            @Override
+            public Codec<Int64Value> commands() {
+                return codec;
+            }
+
+            @Override
+            public Codec<Int64Value> answers() {
+                return codec;
+            }
+
+            @Override
+            public Int64Value command(SplittableRandom random) {
+                return Int64Value.of(random.nextInt(10));
+            }
+        };
+        new Simulation(1, SimulationConfig.DEFAULT, workload).run(5_000);
+        System.out.println("The test kit has run a node in memory, and a simulation");
     }
 }

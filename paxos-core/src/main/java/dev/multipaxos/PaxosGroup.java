@@ -19,7 +19,6 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * A handle for making requests to one group of a {@link PaxosHost}. The handle refers to the group by name, so the
@@ -37,7 +36,7 @@ import org.slf4j.Logger;
  */
 public final class PaxosGroup<S extends StateMachine<C, R>, C, R extends @Nullable Object> implements LocalGroup<C, R> {
 
-    private static final Logger LOG = OneLineLog.of(PaxosGroup.class);
+    private static final OneLineLog LOG = OneLineLog.of(PaxosGroup.class);
 
     private final DeferredRuntime<HostRuntime> host;
     private final GroupType<S, C, R> type;

@@ -20,6 +20,7 @@ import dev.multipaxos.operator.remote.PlacementClient;
 import dev.multipaxos.operator.remote.Waits;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.util.FileChanges;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
@@ -464,7 +465,7 @@ public final class Operator implements AutoCloseable {
             PrivateFiles.rename(unfinished, file);
             return taken.result();
         } finally {
-            Files.deleteIfExists(unfinished);
+            FileChanges.deleteIfExists(unfinished);
         }
     }
 

@@ -11,7 +11,6 @@ import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.client.ClientMessage;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Connects a remote client's {@link SessionSender} to the leader. Commands leave in frames on one connection. The
@@ -35,7 +34,7 @@ public final class ClientPort<C extends RemoteCall> implements SessionSender.Por
                     + " many are pending (Limits.pendingCalls, Limits.memoryBytes); the command was not executed, try"
                     + " again later";
 
-    private static final Logger LOG = OneLineLog.of(ClientPort.class);
+    private static final OneLineLog LOG = OneLineLog.of(ClientPort.class);
 
     /**
      * The settings of a session.

@@ -1,99 +1,96 @@
 package dev.multipaxos.util;
 
 import dev.multipaxos.wire.PeerText;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.Marker;
 import org.slf4j.event.Level;
-import org.slf4j.helpers.AbstractLogger;
-import org.slf4j.helpers.LegacyAbstractLogger;
 import org.slf4j.helpers.MessageFormatter;
-import org.slf4j.spi.CallerBoundaryAware;
-import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * A logger that reduces each message, and the message of each attached exception, to a single line. They may contain
  * text from users, peers and clients, which could otherwise forge a log line. Thread-safe.
+ *
+ * <p>The arguments are those of SLF4J: each fills one {@code {}} of the pattern, and an exception that comes last is
+ * attached. This class is not a {@link Logger}, so that no caller can use a method that SLF4J 1.7 lacks.
  */
-public class OneLineLog extends LegacyAbstractLogger {
-    private static final long serialVersionUID = 1;
-
-    protected final transient Logger log;
+public class OneLineLog {
+    private final Logger log;
 
     protected OneLineLog(String name) {
         this.log = LoggerFactory.getLogger(name);
-        this.name = name;
     }
 
     /** {@return the logger of a class} */
-    public static Logger of(Class<?> type) {
+    public static OneLineLog of(Class<?> type) {
         return of(type.getName());
     }
 
     /** {@return the logger with this name} */
-    public static Logger of(String name) {
+    public static OneLineLog of(String name) {
         return new OneLineLog(name);
     }
 
-    @Override
-    protected void handleNormalizedLoggingCall(
-            Level level,
-            @Nullable Marker marker,
-            String pattern,
-            Object @Nullable [] arguments,
-            @Nullable Throwable cause) {
-        String formatted = MessageFormatter.basicArrayFormat(pattern, arguments);
-        String message = PeerText.oneLine(String.valueOf(formatted));
-        write(level, message, pattern, message.equals(formatted) ? arguments : null, cause);
+    public final String name() {
+        return log.getName();
     }
 
-    /**
-     * Passes a line to the logging framework.
-     *
-     * @param message the complete line
-     * @param arguments those that yield exactly the message if they are inserted into the pattern; otherwise null
-     */
-    protected final void write(
-            Level level, String message, String pattern, Object @Nullable [] arguments, @Nullable Throwable cause) {
-        LoggingEventBuilder line = log.atLevel(level).setCause(cause == null ? null : OneLineException.of(cause));
-        if (line instanceof CallerBoundaryAware located) {
-            located.setCallerBoundary(getFullyQualifiedCallerName());
-        }
-        if (arguments != null) {
-            line.log(pattern, arguments); // structured logs keep the arguments
+    public final void debug(String pattern, @Nullable Object... arguments) {
+        log(Level.DEBUG, pattern, arguments);
+    }
+
+    public final void info(String pattern, @Nullable Object... arguments) {
+        log(Level.INFO, pattern, arguments);
+    }
+
+    public final void warn(String pattern, @Nullable Object... arguments) {
+        log(Level.WARN, pattern, arguments);
+    }
+
+    public final void error(String pattern, @Nullable Object... arguments) {
+        log(Level.ERROR, pattern, arguments);
+    }
+
+    public final void log(Level level, String pattern, @Nullable Object... arguments) {
+        int count = arguments.length;
+        if (count > 0 && arguments[count - 1] instanceof Throwable cause) {
+            log(level, cause, pattern, Arrays.copyOf(arguments, count - 1));
         } else {
-            line.log(message);
+            log(level, null, pattern, arguments);
         }
     }
 
-    @Override
-    protected String getFullyQualifiedCallerName() {
-        return AbstractLogger.class.getName();
+    /** Logs a line, with an exception if there is one. */
+    public final void log(Level wanted, @Nullable Throwable cause, String pattern, @Nullable Object... arguments) {
+        Level level = level(wanted);
+        if (!LogOutput.isEnabled(log, level)) {
+            return;
+        }
+        String formatted = String.valueOf(
+                MessageFormatter.arrayFormat(pattern, arguments, null).getMessage());
+        String message = PeerText.oneLine(prefix() + formatted);
+        LogOutput.write(
+                log,
+                admits(level, pattern, message, cause) ? level : Level.DEBUG,
+                message,
+                pattern,
+                message.equals(formatted) ? arguments : null,
+                cause == null ? null : OneLineException.of(cause));
     }
 
-    @Override
-    public boolean isTraceEnabled() {
-        return log.isTraceEnabled();
+    /** {@return the level at which a line is logged} */
+    protected Level level(Level wanted) {
+        return wanted;
     }
 
-    @Override
-    public boolean isDebugEnabled() {
-        return log.isDebugEnabled();
+    /** {@return the text before each line} It is not part of the pattern, so it may contain braces. */
+    protected String prefix() {
+        return "";
     }
 
-    @Override
-    public boolean isInfoEnabled() {
-        return log.isInfoEnabled();
-    }
-
-    @Override
-    public boolean isWarnEnabled() {
-        return log.isWarnEnabled();
-    }
-
-    @Override
-    public boolean isErrorEnabled() {
-        return log.isErrorEnabled();
+    /** {@return whether a line keeps its level} Otherwise it is logged at level DEBUG. */
+    protected boolean admits(Level level, String pattern, String message, @Nullable Throwable cause) {
+        return true;
     }
 }

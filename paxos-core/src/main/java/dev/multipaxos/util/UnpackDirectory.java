@@ -8,7 +8,6 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
 
 /**
  * A temporary directory into which a storage engine unpacks its native library. The directory has a new name and only
@@ -16,7 +15,7 @@ import org.slf4j.Logger;
  * loaded, because a process that is killed cannot delete it later.
  */
 public final class UnpackDirectory implements AutoCloseable {
-    private static final Logger LOG = OneLineLog.of(UnpackDirectory.class);
+    private static final OneLineLog LOG = OneLineLog.of(UnpackDirectory.class);
     private static final String PREFIX = "multipaxos-native-";
 
     /** A younger directory may belong to a process that is still loading its library. */
@@ -62,6 +61,11 @@ public final class UnpackDirectory implements AutoCloseable {
 
     private static void delete(Path directory) {
         try {
+            if (Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)) {
+                for (Path file : Directories.files(directory)) {
+                    FileChanges.deleteOnce(file);
+                }
+            }
             Directories.delete(directory);
         } catch (IOException e) {
             // Windows and NFS keep a library while it is loaded.

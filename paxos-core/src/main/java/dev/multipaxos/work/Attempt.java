@@ -5,7 +5,6 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * One run of supervised work. An attempt ends when its term ends, when it fails, or when the work is closed. An
@@ -14,7 +13,7 @@ import org.slf4j.Logger;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The callbacks cannot fail.
 public final class Attempt {
-    private static final Logger LOG = OneLineLog.of(Attempt.class);
+    private static final OneLineLog LOG = OneLineLog.of(Attempt.class);
 
     /** Code that may block. */
     @FunctionalInterface

@@ -8,7 +8,6 @@ import dev.multipaxos.wire.PeerText;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 import org.slf4j.event.Level;
 
 /**
@@ -24,7 +23,7 @@ import org.slf4j.event.Level;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The callbacks handle all outcomes.
 public final class Supervisor implements Watch {
-    private static final Logger LOG = OneLineLog.of(Supervisor.class);
+    private static final OneLineLog LOG = OneLineLog.of(Supervisor.class);
 
     private static final long POLL_MILLIS_MIN = 10;
     private static final long POLL_MILLIS_MAX = 1_000;
@@ -204,9 +203,13 @@ public final class Supervisor implements Watch {
         boolean warns = count < FAILURES_REPORTED
                 ? isOfApplication || scope.isRemote()
                 : (count - FAILURES_REPORTED) % FAILURES_PER_WARNING == 0;
-        LOG.atLevel(warns ? Level.WARN : Level.DEBUG)
-                .setCause(isOfApplication ? failure.getCause() : null)
-                .log("{} starts again in {} ms: {}", name, millis, cause);
+        LOG.log(
+                warns ? Level.WARN : Level.DEBUG,
+                isOfApplication ? failure.getCause() : null,
+                "{} starts again in {} ms: {}",
+                name,
+                millis,
+                cause);
         return millis;
     }
 
@@ -244,9 +247,12 @@ public final class Supervisor implements Watch {
         } else {
             // A member or client that stops has already logged its reason.
             boolean isKnown = cause instanceof PaxosException.NodeStopped && cause.getCause() == null;
-            LOG.atLevel(isKnown ? Level.DEBUG : Level.ERROR)
-                    .setCause(cause instanceof PaxosException ? null : cause)
-                    .log("{} has stopped permanently: {}", name, Failures.describe(cause));
+            LOG.log(
+                    isKnown ? Level.DEBUG : Level.ERROR,
+                    cause instanceof PaxosException ? null : cause,
+                    "{} has stopped permanently: {}",
+                    name,
+                    Failures.describe(cause));
             scope.onFailed(cause);
             startThread(() -> stopped.completeExceptionally(cause));
         }

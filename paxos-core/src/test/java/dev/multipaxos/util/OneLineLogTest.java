@@ -9,15 +9,21 @@ import ch.qos.logback.core.read.ListAppender;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 class OneLineLogTest {
-    private final Logger log = OneLineLog.of(OneLineLogTest.class);
+    private final OneLineLog log = OneLineLog.of(OneLineLogTest.class);
     private final ch.qos.logback.classic.Logger backend =
             (ch.qos.logback.classic.Logger) LoggerFactory.getLogger(OneLineLogTest.class);
-    private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
+    private final ListAppender<ILoggingEvent> lines = new ListAppender<>() {
+        @Override
+        protected void append(ILoggingEvent line) {
+            line.getCallerData(); // Logback reads the caller from the stack on first access.
+            super.append(line);
+        }
+    };
 
     @BeforeEach
     void listen() {
@@ -33,10 +39,28 @@ class OneLineLogTest {
     }
 
     @Test
+    @Tag("oldest-libraries")
+    void a_line_has_its_level_text_exception_and_caller() {
+        log.debug("hidden");
+        log.info("{} of {}", 1, "{}");
+        log.warn("no arguments {}");
+        log.error("lost {}", 3, new IOException("why"));
+
+        assertThat(lines.list)
+                .map(Object::toString)
+                .containsExactly("[INFO] 1 of {}", "[WARN] no arguments {}", "[ERROR] lost 3");
+        assertThat(lines.list.get(2).getThrowableProxy().getMessage()).isEqualTo("why");
+        assertThat(lines.list)
+                .allMatch(line ->
+                        line.getCallerData()[0].getClassName().equals(getClass().getName()));
+    }
+
+    @Test
+    @Tag("oldest-libraries")
     void a_message_stays_on_one_line_however_it_is_logged() {
         log.warn("lost {}", "a\nb");
         log.warn("lost a\rb");
-        log.atWarn().log("lost {}", "a\u2028b");
+        log.log(org.slf4j.event.Level.WARN, "lost {}", "a\u2028b");
 
         assertThat(lines.list).map(Object::toString).hasSize(3).containsOnly("[WARN] lost a?b");
     }

@@ -42,7 +42,6 @@ import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * A {@link DurableStorage} in a directory on a local disk. One journal (write-ahead log) serves all groups. The journal
@@ -78,7 +77,7 @@ public final class FileStorage implements DurableStorage {
      */
     public static final int RECORD_BYTES_MAX = RecordLayout.RECORD_BYTES_MAX;
 
-    private static final Logger LOG = OneLineLog.of(FileStorage.class);
+    private static final OneLineLog LOG = OneLineLog.of(FileStorage.class);
 
     private final Disk disk;
     private final @Nullable Executor background; // Null if the storage starts its own threads.

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Files that leave the path of a running storage, but continue to exist. */
 class MovedFilesTest {
 
-    private static final String WENT_ON = "went on in another directory";
+    private static final String WROTE_ELSEWHERE = "wrote its data to another directory";
 
     private final List<Stored> written = new ArrayList<>();
     private @Nullable Keys keys;
@@ -134,7 +134,7 @@ class MovedFilesTest {
             Stored.of(1, 13, 6_000).appendTo(storage);
         }
 
-        assertThatThrownBy(() -> Fixture.contents(moved.get(0))).hasMessageContaining(WENT_ON);
+        assertThatThrownBy(() -> Fixture.contents(moved.get(0))).hasMessageContaining(WROTE_ELSEWHERE);
     }
 
     @Test
@@ -176,7 +176,7 @@ class MovedFilesTest {
 
         try (FileStorage original = at(moved);
                 FileStorage copy = at(data)) {
-            assertThatThrownBy(() -> Fixture.start(original)).hasMessageContainingAll(WENT_ON, "mount point");
+            assertThatThrownBy(() -> Fixture.start(original)).hasMessageContainingAll(WROTE_ELSEWHERE, "mount point");
             assertThat(Fixture.start(copy)).isEqualTo(written);
         }
     }

@@ -22,7 +22,6 @@ import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * A minimal HTTP server that serves one GET request per connection. An idle or slow browser does not block other
@@ -30,7 +29,7 @@ import org.slf4j.Logger;
  * HTTP server is not used because its limits on idle or slow connections apply to the whole process.
  */
 final class PageServer implements AutoCloseable {
-    private static final Logger LOG = OneLineLog.of(PageServer.class);
+    private static final OneLineLog LOG = OneLineLog.of(PageServer.class);
     private static final int CONNECTIONS_MAX = 32;
     private static final int READ_TIMEOUT_MILLIS = 10_000;
     private static final long PAUSE_NANOS = 100_000_000;

@@ -10,7 +10,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Caches the most recent status of the ranges. A query may take as long as the client's timeout, so {@link #poll} never
@@ -18,7 +17,7 @@ import org.slf4j.Logger;
  * is called. Thread-safe; all state is guarded by {@code this}.
  */
 final class RangeStatusCache implements AutoCloseable {
-    private static final Logger LOG = OneLineLog.of(RangeStatusCache.class);
+    private static final OneLineLog LOG = OneLineLog.of(RangeStatusCache.class);
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** After this long without a poll, the previous sample is too old to give a current rate. */

@@ -14,7 +14,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * One caller's wait for a lock. The caller repeats the command that creates or renews its claim, until a reply names
@@ -23,7 +22,7 @@ import org.slf4j.Logger;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The callbacks only wake the calling thread.
 final class Acquisition {
-    private static final Logger LOG = OneLineLog.of(Locks.class);
+    private static final OneLineLog LOG = OneLineLog.of(Locks.class);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private final LockChannel channel;

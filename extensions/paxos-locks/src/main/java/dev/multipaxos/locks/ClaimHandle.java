@@ -9,7 +9,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Sends the commands of one claim, which is a caller's place in the queue of a lock. The release is sent only after the
@@ -19,7 +18,7 @@ import org.slf4j.Logger;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The callbacks handle all outcomes.
 final class ClaimHandle {
-    private static final Logger LOG = OneLineLog.of(Locks.class);
+    private static final OneLineLog LOG = OneLineLog.of(Locks.class);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     final UUID id = UUID.randomUUID();

@@ -5,7 +5,6 @@ import dev.multipaxos.util.OneLineLog;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * An acquired lock. It is renewed in the background until it is released or lost. Always close it, even if it was lost.
@@ -13,7 +12,7 @@ import org.slf4j.Logger;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The callbacks handle all outcomes.
 public final class FencedLock implements AutoCloseable {
-    private static final Logger LOG = OneLineLog.of(Locks.class);
+    private static final OneLineLog LOG = OneLineLog.of(Locks.class);
 
     private final LockSession session;
     private final ClaimHandle claim;

@@ -25,7 +25,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Acquires locks and elects leaders, through a node, a host's group or a remote client. Locks are exclusive,
@@ -41,7 +40,7 @@ import org.slf4j.Logger;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Background checks are repeated, and the other callbacks cannot fail.
 public final class Locks implements AutoCloseable {
-    private static final Logger LOG = OneLineLog.of(Locks.class);
+    private static final OneLineLog LOG = OneLineLog.of(Locks.class);
     private static final long CLOSE_SECONDS = 5;
 
     private final LockChannel channel;

@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Delays a client's first lock until a restored cluster has been running for the startup delay. Such a cluster does not
@@ -14,7 +13,7 @@ import org.slf4j.Logger;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // If the age is not recorded, a later client only waits again.
 final class StartupGuard {
-    private static final Logger LOG = OneLineLog.of(Locks.class);
+    private static final OneLineLog LOG = OneLineLog.of(Locks.class);
 
     private final LockChannel channel;
     private final LockSession session;

@@ -21,11 +21,10 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /** Registers the gauges that read the status of a node or a host whenever the registry polls them. */
 final class StatusGauges {
-    private static final Logger LOG = OneLineLog.of(StatusGauges.class);
+    private static final OneLineLog LOG = OneLineLog.of(StatusGauges.class);
     private static final String PEER_CONNECTED = "paxos.peer.connected";
     private static final String PEER_ROUND_TRIP = "paxos.peer.round.trip";
     private static final String PEER_LAG = "paxos.peer.lag";

@@ -15,7 +15,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /** This machine's clock, combined with the error bound that chrony reports. Thread-safe. */
 final class Chrony implements IntervalClock {
@@ -26,7 +25,7 @@ final class Chrony implements IntervalClock {
      */
     static final Duration BOUND_MAX = Duration.ofSeconds(2);
 
-    private static final Logger LOG = OneLineLog.of(Chrony.class);
+    private static final OneLineLog LOG = OneLineLog.of(Chrony.class);
 
     private static final long RENEW_NANOS = 1_000_000_000;
     private static final int TIMEOUT_SECONDS = 5;

@@ -22,14 +22,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
 
 /** Implements {@link Groups} with real hosts. Time and random numbers come from this process. Thread-safe. */
 final class HostGroups implements Groups, AutoCloseable {
 
     static final Duration DEADLINE = Duration.ofSeconds(10);
 
-    private static final Logger LOG = OneLineLog.of(HostGroups.class);
+    private static final OneLineLog LOG = OneLineLog.of(HostGroups.class);
 
     private final HostClient hosts;
     private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, work -> {

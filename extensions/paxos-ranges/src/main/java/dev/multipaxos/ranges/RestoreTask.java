@@ -29,7 +29,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /** Writes a backup to an empty cluster with ordinary transactions. Every step is idempotent. Has no mutable state. */
 final class RestoreTask {
@@ -40,7 +39,7 @@ final class RestoreTask {
      */
     static final ByteString MARKER = ByteString.copyFromUtf8("\0restore");
 
-    private static final Logger LOG = OneLineLog.of(RestoreTask.class);
+    private static final OneLineLog LOG = OneLineLog.of(RestoreTask.class);
 
     private static final int PARALLEL_WRITES = 8;
     private static final int PARALLEL_SPLITS = 16;

@@ -19,7 +19,6 @@ import org.rocksdb.AbstractNativeReference;
 import org.rocksdb.ComparatorOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.slf4j.Logger;
 
 /**
  * Calls the Java comparators of one database, and keeps their exceptions away from RocksDB. RocksDB would take an
@@ -27,7 +26,7 @@ import org.slf4j.Logger;
  * docs/decisions/0077-rocksdb-options-are-tried-and-guarded.md} explains the design. Thread-safe after {@link #opened}.
  */
 final class ComparatorGuard implements AutoCloseable {
-    private static final Logger LOG = OneLineLog.of(ComparatorGuard.class);
+    private static final OneLineLog LOG = OneLineLog.of(ComparatorGuard.class);
 
     /**
      * How long a failed comparison waits for the background work to be cancelled. Cancelling needs RocksDB's mutex,

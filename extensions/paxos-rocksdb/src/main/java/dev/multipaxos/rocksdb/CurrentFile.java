@@ -3,6 +3,7 @@ package dev.multipaxos.rocksdb;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.util.Directories;
 import dev.multipaxos.util.DirectoryLock;
+import dev.multipaxos.util.FileChanges;
 import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
@@ -12,14 +13,13 @@ import java.nio.file.StandardCopyOption;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Checks RocksDB's file {@code CURRENT} before a database is opened. That file names a manifest, and RocksDB deletes
  * all other manifests and their table files. If earlier files were put back over later ones, those are the newest data.
  */
 final class CurrentFile {
-    private static final Logger LOG = OneLineLog.of(CurrentFile.class);
+    private static final OneLineLog LOG = OneLineLog.of(CurrentFile.class);
     private static final String NAME = "CURRENT";
     private static final String PREFIX = "MANIFEST-";
 
@@ -112,7 +112,7 @@ final class CurrentFile {
         if (!newest.equals(named)) {
             Directories.sync(database.resolve(newest));
             Directories.sync(Files.writeString(trial.resolve(NAME), newest + "\n"));
-            Files.move(trial.resolve(NAME), database.resolve(NAME), StandardCopyOption.ATOMIC_MOVE);
+            FileChanges.move(trial.resolve(NAME), database.resolve(NAME), StandardCopyOption.ATOMIC_MOVE);
             Directories.sync(database);
             LOG.warn("{} was outdated, and now names {}, which has the newest data", database.resolve(NAME), newest);
         }

@@ -28,14 +28,13 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Status;
 import org.rocksdb.WriteOptions;
-import org.slf4j.Logger;
 
 /** An open RocksDB database with its native options and handles. The owner must not close it while it is in use. */
 final class Database implements AutoCloseable {
     /** The column family in which {@link EntryLog} stores the library's own data. */
     static final String LIBRARY_FAMILY = "__multipaxos";
 
-    private static final Logger LOG = OneLineLog.of(Database.class);
+    private static final OneLineLog LOG = OneLineLog.of(Database.class);
 
     enum Mode {
         CREATE,

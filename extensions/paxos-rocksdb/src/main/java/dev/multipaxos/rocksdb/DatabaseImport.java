@@ -13,14 +13,13 @@ import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WALRecoveryMode;
-import org.slf4j.Logger;
 
 /**
  * Makes an existing RocksDB database the first database of a store. The import only reads the existing database's files
  * or creates hard links to them.
  */
 final class DatabaseImport {
-    private static final Logger LOG = OneLineLog.of(DatabaseImport.class);
+    private static final OneLineLog LOG = OneLineLog.of(DatabaseImport.class);
     private static final String OPEN_ELSEWHERE = "it is open in another program, or in this one. Close it first";
     private static final String WRITE_AHEAD_LOG = "[0-9]+\\.log";
 

@@ -13,7 +13,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import org.slf4j.Logger;
 
 /**
  * Keeps other processes out of an open database whose file {@code LOCK} was deleted or replaced. RocksDB's own lock
@@ -22,7 +21,7 @@ import org.slf4j.Logger;
 final class LockFile {
     static final String NAME = "LOCK";
 
-    private static final Logger LOG = OneLineLog.of(LockFile.class);
+    private static final OneLineLog LOG = OneLineLog.of(LockFile.class);
 
     private final Path file;
     // A locked file may be moved back. It must not be opened again, because closing it would release the lock.

@@ -1,5 +1,6 @@
 package dev.multipaxos.rocksdb;
 
+import dev.multipaxos.util.FileChanges;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.UnpackDirectory;
 import java.io.IOException;
@@ -12,11 +13,10 @@ import java.util.regex.Pattern;
 import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.RocksDB;
 import org.rocksdb.util.Environment;
-import org.slf4j.Logger;
 
 /** Loads RocksDB's native library without leaving a file behind. Thread-safe. */
 final class NativeLibrary {
-    private static final Logger LOG = OneLineLog.of(NativeLibrary.class);
+    private static final OneLineLog LOG = OneLineLog.of(NativeLibrary.class);
 
     /** RocksDB's own setting for the directory into which the library is unpacked. */
     private static final String VARIABLE = "ROCKSDB_SHAREDLIB_DIR";
@@ -82,7 +82,7 @@ final class NativeLibrary {
                                 " " + Pattern.quote(temporary + "/") + "(librocksdbjni[0-9]+\\.so)$", Pattern.MULTILINE)
                         .matcher(new String(Files.readAllBytes(mappings), StandardCharsets.UTF_8));
                 if (copy.find()) {
-                    Files.deleteIfExists(temporary.resolve(copy.group(1)));
+                    FileChanges.deleteIfExists(temporary.resolve(copy.group(1)));
                 }
             }
         } catch (IOException e) {

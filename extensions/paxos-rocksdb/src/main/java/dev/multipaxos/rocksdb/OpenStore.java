@@ -19,7 +19,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
-import org.slf4j.Logger;
 
 /**
  * The open database of a running replica. This class tracks the last applied slot and flushes the database. Only the
@@ -27,7 +26,7 @@ import org.slf4j.Logger;
  * stays open until all views are closed and all flushes have ended.
  */
 final class OpenStore {
-    private static final Logger LOG = OneLineLog.of(OpenStore.class);
+    private static final OneLineLog LOG = OneLineLog.of(OpenStore.class);
     static final Executor FLUSHES = threads("paxos-rocksdb-flush");
 
     private final Database database;

@@ -12,7 +12,6 @@ import java.util.Random;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Hashes a few consecutive rows of each column family. Which rows are hashed depends only on the data and the seed, so
@@ -29,7 +28,7 @@ final class SampledDigest {
     /** The number of consecutive digests that may be skipped. They span about a minute. */
     private static final int SKIPPED_MAX = 6;
 
-    private static final Logger LOG = OneLineLog.of(SampledDigest.class);
+    private static final OneLineLog LOG = OneLineLog.of(SampledDigest.class);
 
     private final RocksReader state;
     private long skipsMax; // the limit of the current attempt; see RocksReader.scan

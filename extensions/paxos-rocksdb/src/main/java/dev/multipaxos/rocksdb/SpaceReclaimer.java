@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 import org.rocksdb.RocksDBException;
-import org.slf4j.Logger;
 
 /**
  * Compacts the deleted rows of one database in the background. RocksDB compacts only in response to writes, so the rows
@@ -29,7 +28,7 @@ final class SpaceReclaimer implements AutoCloseable {
 
     static final Executor COMPACTIONS = OpenStore.threads("paxos-rocksdb-compaction");
 
-    private static final Logger LOG = OneLineLog.of(SpaceReclaimer.class);
+    private static final OneLineLog LOG = OneLineLog.of(SpaceReclaimer.class);
 
     /** The delay lets one compaction serve a burst of deletions. */
     private static final long DELAY_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -2,6 +2,7 @@ package dev.multipaxos.rocksdb;
 
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.util.Directories;
+import dev.multipaxos.util.FileChanges;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -109,7 +110,7 @@ record StoreDirectory(Path root) {
         long last = Stream.concat(databases().stream(), Stream.ofNullable(replaced))
                 .mapToLong(StoreDirectory::number)
                 .reduce(0, Math::max);
-        Path target = Files.move(staged, root.resolve(PREFIX + (last + 1)), StandardCopyOption.ATOMIC_MOVE);
+        Path target = FileChanges.move(staged, root.resolve(PREFIX + (last + 1)), StandardCopyOption.ATOMIC_MOVE);
         Directories.sync(root);
         return target.toRealPath();
     }

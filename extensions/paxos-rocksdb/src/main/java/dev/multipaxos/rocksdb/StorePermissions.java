@@ -7,14 +7,13 @@ import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.List;
-import org.slf4j.Logger;
 
 /**
  * Keeps other users out of a store. RocksDB's Java API cannot set the mode of a new file, so the directory protects the
  * files from their creation on. The files are restricted afterwards, so that copies of them are private too.
  */
 final class StorePermissions {
-    private static final Logger LOG = OneLineLog.of(StorePermissions.class);
+    private static final OneLineLog LOG = OneLineLog.of(StorePermissions.class);
 
     private StorePermissions() {}
 

@@ -12,7 +12,6 @@ import org.rocksdb.CompactionOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.RocksDBException;
-import org.slf4j.Logger;
 
 /**
  * Writes lost table files again, by a compaction that reads them through RocksDB's open handles. After a failed
@@ -21,7 +20,7 @@ import org.slf4j.Logger;
  * <p>Thread-safe. A run holds this object's lock, and only {@link #close} waits for it.
  */
 final class TableRepair {
-    private static final Logger LOG = OneLineLog.of(TableRepair.class);
+    private static final OneLineLog LOG = OneLineLog.of(TableRepair.class);
 
     private final Database database;
     private final List<ColumnFamilyHandle> families;

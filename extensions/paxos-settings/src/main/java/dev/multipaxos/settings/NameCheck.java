@@ -3,14 +3,13 @@ package dev.multipaxos.settings;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.TypingMistake;
 import java.util.List;
-import org.slf4j.Logger;
 
 /**
  * Finds {@linkplain TypingMistake typing mistakes} in names and addresses. A member that already has data is never
  * refused, because it has been running with these values.
  */
 final class NameCheck {
-    private static final Logger LOG = OneLineLog.of(PaxosSettings.class);
+    private static final OneLineLog LOG = OneLineLog.of(PaxosSettings.class);
     private static final List<String> ADDRESSES =
             List.of("addresses", "address", "members", "seeds", "bind", "tls.members", "tls.clients");
 

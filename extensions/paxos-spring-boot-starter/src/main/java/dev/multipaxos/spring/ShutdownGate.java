@@ -7,7 +7,6 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationContextAware;
@@ -22,7 +21,7 @@ import org.springframework.context.event.ContextClosedEvent;
  * Thread-safe.
  */
 final class ShutdownGate implements ApplicationContextAware, ApplicationListener<ContextClosedEvent>, SmartLifecycle {
-    private static final Logger LOG = OneLineLog.of(ShutdownGate.class);
+    private static final OneLineLog LOG = OneLineLog.of(ShutdownGate.class);
     private static final String STATE_MACHINE_CALLER = "dev.multipaxos.runtime.execution.";
     private static final Duration LISTENER_TIMEOUT = Duration.ofSeconds(30);
 

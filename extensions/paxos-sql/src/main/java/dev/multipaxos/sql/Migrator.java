@@ -22,11 +22,10 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /** Implements {@link SqlDatabase#migrate}. Thread-safe. */
 final class Migrator {
-    private static final Logger LOG = OneLineLog.of(Migrator.class);
+    private static final OneLineLog LOG = OneLineLog.of(Migrator.class);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final int EXCERPT_STATEMENTS = 8;

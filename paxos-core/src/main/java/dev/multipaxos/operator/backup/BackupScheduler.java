@@ -7,11 +7,11 @@ import dev.multipaxos.operator.format.PrivateFiles;
 import dev.multipaxos.operator.remote.AdminClient;
 import dev.multipaxos.operator.remote.Waits;
 import dev.multipaxos.util.DirectoryLock;
+import dev.multipaxos.util.FileChanges;
 import dev.multipaxos.util.OwnerOnly;
 import dev.multipaxos.util.Threads;
 import dev.multipaxos.wire.stored.BackupHeader;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -149,7 +149,7 @@ public final class BackupScheduler implements AutoCloseable {
                     + (header.isStale() ? "; WARNING: it is stale, as no quorum confirmed it" : ""));
             return header;
         } finally {
-            Files.deleteIfExists(unfinished);
+            FileChanges.deleteIfExists(unfinished);
         }
     }
 

@@ -1,11 +1,11 @@
 package dev.multipaxos.operator.format;
 
+import dev.multipaxos.util.FileChanges;
 import dev.multipaxos.wire.stored.BackupHeader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +47,6 @@ public record BackupProgress(long slot, long completeMillis) {
             bytes.writeTo(Channels.newOutputStream(channel));
             channel.force(false);
         }
-        Files.move(unfinished, directory.progress(), StandardCopyOption.ATOMIC_MOVE);
+        FileChanges.move(unfinished, directory.progress(), StandardCopyOption.ATOMIC_MOVE);
     }
 }

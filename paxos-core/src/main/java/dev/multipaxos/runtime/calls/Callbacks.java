@@ -15,7 +15,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Runs the application's callbacks when the event loop completes a call. The callbacks are the stages that the
@@ -27,7 +26,7 @@ import org.slf4j.Logger;
  * its own never calls that method. Thread-safe.
  */
 public final class Callbacks {
-    private static final Logger LOG = OneLineLog.of(Callbacks.class);
+    private static final OneLineLog LOG = OneLineLog.of(Callbacks.class);
 
     private static final long STALL_NANOS = 10_000_000;
     private static final long IDLE_SECONDS = 1;

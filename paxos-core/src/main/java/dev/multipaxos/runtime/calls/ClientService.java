@@ -35,7 +35,6 @@ import java.util.function.IntSupplier;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Serves remote clients. The service accepts commands while this node leads, and otherwise responds that this node is
@@ -43,7 +42,7 @@ import org.slf4j.Logger;
  * total. Owned by the event loop; the apply thread sends the results ({@link ClientOutcomes}).
  */
 public final class ClientService implements Deadlines.Task {
-    private static final Logger LOG = OneLineLog.of(ClientService.class);
+    private static final OneLineLog LOG = OneLineLog.of(ClientService.class);
 
     /** The limit for one client is the total budget divided by this number. */
     private static final int SHARE = 4;

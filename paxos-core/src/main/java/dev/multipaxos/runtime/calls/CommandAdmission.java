@@ -12,6 +12,7 @@ import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.peer.FeatureGuard;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
 import dev.multipaxos.wire.MetadataUpdate;
@@ -19,7 +20,6 @@ import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import java.util.Objects;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Calls {@link AdmittingStateMachine#admit} for encoded commands, so that the leader's state machine can refuse or
@@ -28,7 +28,7 @@ import org.slf4j.Logger;
  * @param <C> the command type
  */
 public final class CommandAdmission<C> {
-    private static final Logger LOG = NodeLog.of(CommandAdmission.class);
+    private static final OneLineLog LOG = NodeLog.of(CommandAdmission.class);
 
     /** The payload to put in the log, or the reason for a refusal. */
     record Decision(Bytes payload, @Nullable String refusal) {}

@@ -5,6 +5,7 @@ import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.sender.SessionQueue;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
 import dev.multipaxos.wire.Commands;
@@ -16,14 +17,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Forwards commands from a follower to the leader. The commands are batched into frames. The receiver of a frame never
  * forwards it to another node. The follower learns the outcome by executing the log. Owned by the event loop.
  */
 public final class Forwarder {
-    private static final Logger LOG = NodeLog.of(Forwarder.class);
+    private static final OneLineLog LOG = NodeLog.of(Forwarder.class);
 
     /** From this size on, a forward is always confirmed, because sending it again would be expensive. */
     private static final int CONFIRMED_BYTES = 16 << 10;

@@ -7,11 +7,11 @@ import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.util.OneLineLog;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * A watch on the local state machine. An exception from the watch's query or listener closes the watch, but does not
@@ -20,7 +20,7 @@ import org.slf4j.Logger;
  * @param <T> the type of the watched value
  */
 public final class WatchCall<T> implements Watch, Watches.WatchedQuery, LoopEvent<CallEvents> {
-    private static final Logger LOG = NodeLog.of(WatchCall.class);
+    private static final OneLineLog LOG = NodeLog.of(WatchCall.class);
 
     private final Supplier<T> query;
     private final Consumer<? super T> listener;

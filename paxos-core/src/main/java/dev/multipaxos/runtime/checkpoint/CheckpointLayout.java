@@ -2,17 +2,17 @@ package dev.multipaxos.runtime.checkpoint;
 
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.util.Directories;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.OwnerOnly;
 import dev.multipaxos.wire.stored.CheckpointManifest.Item;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.Objects;
-import org.slf4j.Logger;
 
 /** The paths of one outgoing or incoming checkpoint. */
 record CheckpointLayout(Path root) {
-    private static final Logger LOG = NodeLog.of(CheckpointLayout.class);
+    private static final OneLineLog LOG = NodeLog.of(CheckpointLayout.class);
 
     /**
      * {@return the file that holds the first part of the snapshot} That part ends with the manifest, which lists the

@@ -8,14 +8,15 @@ import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.util.Directories;
+import dev.multipaxos.util.FileChanges;
 import dev.multipaxos.util.FileErrors;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.OwnerOnly;
 import dev.multipaxos.wire.stored.CheckpointManifest;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
@@ -26,7 +27,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Writes an incoming snapshot directly into the files of a checkpoint. The snapshot consists of a head, the contents of
@@ -35,7 +35,7 @@ import org.slf4j.Logger;
  * the next attempt. Owned by the transfer thread.
  */
 public final class IncomingCheckpoint implements SnapshotStore.Writer {
-    private static final Logger LOG = NodeLog.of(IncomingCheckpoint.class);
+    private static final OneLineLog LOG = NodeLog.of(IncomingCheckpoint.class);
 
     private final SnapshotStore.Id id;
     private final CheckpointStateMachine<?, ?> machine;
@@ -160,7 +160,7 @@ public final class IncomingCheckpoint implements SnapshotStore.Writer {
         head.manifest().files().forEach(item -> Collections.addAll(wanted, layout.file(item), layout.partial(item)));
         for (Path earlier : Directories.files(layout.root())) {
             if (!wanted.contains(earlier)) {
-                Files.delete(earlier);
+                FileChanges.delete(earlier);
             }
         }
         try {

@@ -3,6 +3,8 @@ package dev.multipaxos.runtime.checkpoint;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.util.Directories;
+import dev.multipaxos.util.FileChanges;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.OwnerOnly;
 import dev.multipaxos.wire.stored.CheckpointManifest;
 import java.io.FileOutputStream;
@@ -11,7 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Iterator;
-import org.slf4j.Logger;
 
 /**
  * Obtains one file of an incoming checkpoint. This class first looks for a local file with the same content, among the
@@ -19,7 +20,7 @@ import org.slf4j.Logger;
  * download. Owned by the transfer thread.
  */
 final class IncomingFile {
-    private static final Logger LOG = NodeLog.of(IncomingFile.class);
+    private static final OneLineLog LOG = NodeLog.of(IncomingFile.class);
 
     /** A download is fsynced in steps of this size, because one large fsync would delay the journal's fsyncs. */
     private static final long SYNC_BYTES = 8 << 20;
@@ -95,7 +96,7 @@ final class IncomingFile {
         if (isResumed) {
             state = State.RESUMING;
         } else {
-            Files.deleteIfExists(partial);
+            FileChanges.deleteIfExists(partial);
             Files.createFile(partial, OwnerOnly.file(partial));
             fetchRest();
         }
@@ -135,10 +136,10 @@ final class IncomingFile {
         if (digest.bytes() < item.bytes()) {
             state = State.FETCHING;
         } else if (digest.finish().equals(item.sha256())) {
-            Files.move(partial, target);
+            FileChanges.move(partial, target);
             state = State.COMPLETE;
         } else {
-            Files.delete(partial);
+            FileChanges.delete(partial);
             state = State.CORRUPT;
             if (isResumed) { // Retry from the start: a power loss may have corrupted the part downloaded earlier.
                 tryNextSource();

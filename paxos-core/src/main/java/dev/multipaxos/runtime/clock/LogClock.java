@@ -2,12 +2,12 @@ package dev.multipaxos.runtime.clock;
 
 import dev.multipaxos.Timing;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.util.OneLineLog;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * The clock with which a leader timestamps batches ({@code docs/guide/clocks.md}). These timestamps define log time,
@@ -19,7 +19,7 @@ import org.slf4j.Logger;
  */
 public final class LogClock {
     // Logging configurations may use this name, so it does not follow the package of the class.
-    private static final Logger LOG = NodeLog.of("dev.multipaxos.runtime.loop.LogClock");
+    private static final OneLineLog LOG = NodeLog.of("dev.multipaxos.runtime.loop.LogClock");
 
     /** A wall clock that is ahead by at most this much is followed immediately. */
     public static final long NEAR_MILLIS = 5_000;

@@ -8,13 +8,13 @@ import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.session.Sessions;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Restarts the timeout of each client session after an outage of the cluster ({@code docs/decisions/0054}). Clients
@@ -31,7 +31,7 @@ import org.slf4j.Logger;
  * them in the same way. Owned by the event loop.
  */
 public final class SessionGrace {
-    private static final Logger LOG = NodeLog.of(SessionGrace.class);
+    private static final OneLineLog LOG = NodeLog.of(SessionGrace.class);
 
     /**
      * If a session has this much time left before it expires, the leader need not renew it: a running client sends its

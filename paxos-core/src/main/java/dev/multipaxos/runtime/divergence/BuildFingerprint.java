@@ -23,7 +23,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
-import org.slf4j.Logger;
 
 /**
  * A fingerprint of the code that a member runs. Members that run different code may encode equal results differently,
@@ -36,7 +35,7 @@ import org.slf4j.Logger;
  *     code
  */
 public record BuildFingerprint(long id, boolean isKnown) {
-    private static final Logger LOG = OneLineLog.of(BuildFingerprint.class);
+    private static final OneLineLog LOG = OneLineLog.of(BuildFingerprint.class);
 
     /** A directory with this many files is assumed to hold more than classes, and is not scanned. */
     private static final int FILES_MAX = 20_000;

@@ -12,6 +12,7 @@ import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.OneLineLog;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -24,7 +25,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Runs the state machine: executes chosen slots in order, and runs each read as soon as its slot is executed. The event
@@ -35,7 +35,7 @@ import org.slf4j.Logger;
  * #backlogBytes} is too large.
  */
 public final class Applier implements Job {
-    private static final Logger LOG = NodeLog.of(Applier.class);
+    private static final OneLineLog LOG = NodeLog.of(Applier.class);
 
     /** A task that the event loop has queued. */
     private interface Task {
@@ -646,6 +646,7 @@ public final class Applier implements Job {
         }
         long startNanos = nanoTime.getAsLong() - captureNanos; // includes the flush
         CapturedState captured;
+        stall.onCapturing(true);
         try {
             captured = snapshots.execution().capture(executed);
         } catch (StoreFailedException e) {
@@ -658,6 +659,9 @@ public final class Applier implements Job {
                     e);
             mailbox.add(new NotCaptured(executed, e));
             return;
+        } finally {
+            stall.onProgress(nanoTime.getAsLong()); // first, so that no command is blamed for this time
+            stall.onCapturing(false);
         }
         captureNanos = nanoTime.getAsLong() - startNanos;
         writer.accept(captured);

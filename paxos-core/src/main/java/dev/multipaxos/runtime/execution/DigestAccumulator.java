@@ -4,6 +4,7 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.HistoryDigest;
 import dev.multipaxos.wire.peer.ControlMessage.ReplicaDigest;
 import java.nio.ByteBuffer;
@@ -12,7 +13,6 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
-import org.slf4j.Logger;
 
 /**
  * Divides the log into intervals, and computes digests (hashes) of the state machine's results and state for each
@@ -22,7 +22,7 @@ import org.slf4j.Logger;
  * <p>Owned by the apply thread.
  */
 public final class DigestAccumulator {
-    private static final Logger LOG = NodeLog.of(DigestAccumulator.class);
+    private static final OneLineLog LOG = NodeLog.of(DigestAccumulator.class);
 
     /** A fixed hash for each byte value. */
     private static final long[] NUMBERS = new long[256];

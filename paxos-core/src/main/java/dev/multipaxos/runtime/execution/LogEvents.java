@@ -3,12 +3,12 @@ package dev.multipaxos.runtime.execution;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.StateMachineWrapper;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.FeatureLevels;
 import java.lang.reflect.Proxy;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Notifies the state machine of log events that are not commands: a timer is due, or a session has ended. Members that
@@ -22,7 +22,7 @@ public final class LogEvents {
     /** The timer value of a state machine that has no timer. */
     public static final long NEVER = Long.MAX_VALUE;
 
-    private static final Logger LOG = NodeLog.of(LogEvents.class);
+    private static final OneLineLog LOG = NodeLog.of(LogEvents.class);
 
     private static final Instant LAST = Instant.ofEpochMilli(NEVER);
 

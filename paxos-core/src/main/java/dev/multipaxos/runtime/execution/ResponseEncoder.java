@@ -5,11 +5,11 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.util.Completions;
+import dev.multipaxos.util.OneLineLog;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Encodes the state machine's results. If the codec fails, the command still counts as executed. The command's caller
@@ -22,7 +22,7 @@ import org.slf4j.Logger;
  * @param <R> the result type
  */
 final class ResponseEncoder<R> {
-    private static final Logger LOG = NodeLog.of(ResponseEncoder.class);
+    private static final OneLineLog LOG = NodeLog.of(ResponseEncoder.class);
 
     // The marker was chosen at random. It is part of the replicated state, and must never change. Its first bytes are
     // neither valid text nor a valid encoding of a message field.

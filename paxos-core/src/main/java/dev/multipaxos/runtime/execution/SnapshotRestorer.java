@@ -5,6 +5,7 @@ import dev.multipaxos.runtime.checkpoint.CheckpointStore;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.wire.WireException;
@@ -16,7 +17,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Restores the replicated state from a stored snapshot. The snapshot is read twice. The first pass checks it for
@@ -28,7 +28,7 @@ import org.slf4j.Logger;
  * @param execution the state to restore
  */
 public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapConfig, Execution<?, ?> execution) {
-    private static final Logger LOG = NodeLog.of(SnapshotRestorer.class);
+    private static final OneLineLog LOG = NodeLog.of(SnapshotRestorer.class);
 
     /**
      * A restored snapshot.

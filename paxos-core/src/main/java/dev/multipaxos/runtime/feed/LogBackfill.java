@@ -14,12 +14,12 @@ import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.snapshot.TransferJob;
 import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.peer.LogRequest;
 import dev.multipaxos.wire.stored.StoredCursor;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Fills the gaps in the log that this member's journal retains for the cursors of the change feed
@@ -32,7 +32,7 @@ public final class LogBackfill implements Deadlines.Task {
     public record Parts(
             FeedLog log, Driver driver, JournalQueue journal, TransferJob transfers, LogPeers peers, TurnClock clock) {}
 
-    private static final Logger LOG = NodeLog.of(LogBackfill.class);
+    private static final OneLineLog LOG = NodeLog.of(LogBackfill.class);
 
     private final Parts parts;
     private final Replica replica;

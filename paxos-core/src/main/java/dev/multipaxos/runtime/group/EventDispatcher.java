@@ -33,6 +33,7 @@ import dev.multipaxos.runtime.peer.RefusedCall;
 import dev.multipaxos.runtime.snapshot.SnapshotEvents;
 import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.client.ReadTerms.Guarantee;
 import dev.multipaxos.wire.peer.ControlMessage;
@@ -43,12 +44,11 @@ import dev.multipaxos.wire.stored.PeerStorageRecord;
 import dev.multipaxos.wire.stored.RuntimeRecord;
 import java.util.List;
 import java.util.function.Consumer;
-import org.slf4j.Logger;
 
 /** Dispatches events from other threads to the components of the event loop. Owned by the event loop. */
 public final class EventDispatcher implements JournalEvents, PeerEvents, ExecutionEvents, CallEvents, SnapshotEvents {
 
-    private static final Logger LOG = NodeLog.of(EventDispatcher.class);
+    private static final OneLineLog LOG = NodeLog.of(EventDispatcher.class);
 
     private final int self;
     private final LoopParts parts;

@@ -92,6 +92,11 @@ public final class EventLoop {
         awaitingJoin = new CallsAwaitingJoin(join, deadlines);
     }
 
+    /** {@return whether calls still wait because the node is joining} */
+    public boolean holdsCalls() {
+        return awaitingJoin != null;
+    }
+
     /** {@return the time at which the current turn began} */
     public long nowNanos() {
         return clock.nowNanos();

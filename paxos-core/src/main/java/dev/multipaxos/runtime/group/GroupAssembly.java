@@ -43,10 +43,10 @@ import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.runtime.snapshot.TransferJob;
 import dev.multipaxos.runtime.startup.MemberStart;
 import dev.multipaxos.runtime.startup.RecoveredState;
+import dev.multipaxos.util.OneLineLog;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Creates the components of one member of a group and connects them, without starting them. Each subsystem is wired by
@@ -54,7 +54,7 @@ import org.slf4j.Logger;
  * matters. The accessors are for the classes that run the member's event loop and jobs.
  */
 public final class GroupAssembly {
-    private static final Logger LOG = NodeLog.of(GroupAssembly.class);
+    private static final OneLineLog LOG = NodeLog.of(GroupAssembly.class);
 
     private final GroupContext context;
     private final String configuredName;

@@ -34,6 +34,7 @@ final class MembershipAssembly {
                 context.node(),
                 new FeatureLevelMonitor.Parts(
                         driver, storage, network.handshake(), calls.batcher, levels, upgrade, listener),
+                driver.replica().slotOut() > 1,
                 context.clock());
         monitor = new MembershipMonitor(
                 context.settings(),

@@ -16,6 +16,7 @@ import dev.multipaxos.runtime.snapshot.SnapshotShortcut;
 import dev.multipaxos.runtime.snapshot.SnapshotShortcut.Offer;
 import dev.multipaxos.runtime.startup.Participation;
 import dev.multipaxos.runtime.startup.StateSources;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.OutOfLine;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.WireException;
@@ -27,12 +28,11 @@ import dev.multipaxos.wire.stored.PeerStorageRecord;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
-import org.slf4j.Logger;
 
 /** Decodes frames from other members and dispatches them. Owned by the event loop. */
 final class PeerMessageDispatcher implements PeerFrames {
 
-    private static final Logger LOG = NodeLog.of(PeerMessageDispatcher.class);
+    private static final OneLineLog LOG = NodeLog.of(PeerMessageDispatcher.class);
 
     private static final int WARNINGS_MAX = 1_000;
 

@@ -32,7 +32,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 import org.slf4j.event.Level;
 
 /**
@@ -43,7 +42,7 @@ import org.slf4j.event.Level;
  */
 final class CatalogDriver implements PooledGroup {
 
-    private static final Logger LOG = OneLineLog.of(CatalogDriver.class);
+    private static final OneLineLog LOG = OneLineLog.of(CatalogDriver.class);
     private static final int REPORTS_AT_ONCE = 1_024;
     private static final long RETIRE_RETRY_NANOS = 1_000_000_000;
 

@@ -26,12 +26,11 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /** Locates groups for clients, and routes client calls to the groups' nodes. Owned by the loop. */
 final class Clients {
 
-    private static final Logger LOG = OneLineLog.of(Clients.class);
+    private static final OneLineLog LOG = OneLineLog.of(Clients.class);
 
     /**
      * The maximum number of lookups that wait for the catalog. Further lookups are dropped, and their clients retry.

@@ -5,6 +5,7 @@ import dev.multipaxos.runtime.execution.WitnessStateMachine;
 import dev.multipaxos.runtime.host.workers.StoreCleaner;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.store.StoreLifecycle;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
@@ -19,14 +20,13 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Opens and deletes groups so that this host matches the catalog. Owned by the loop; any thread may look up a group.
  */
 final class GroupReconciler {
 
-    private static final Logger LOG = NodeLog.of(GroupReconciler.class);
+    private static final OneLineLog LOG = NodeLog.of(GroupReconciler.class);
 
     /**
      * The maximum number of groups that move to this host at the same time. A move that takes longer than {@code

@@ -43,7 +43,6 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * The single thread that runs the protocol for all groups of a host. Each turn drains the mailbox and lets every group
@@ -52,7 +51,7 @@ import org.slf4j.Logger;
  */
 final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source, RefusedCall.Sink {
 
-    private static final Logger LOG = OneLineLog.of(HostLoop.class);
+    private static final OneLineLog LOG = OneLineLog.of(HostLoop.class);
 
     /**
      * After running this many groups within one turn, the loop pushes their output and sends any heartbeats that are

@@ -63,7 +63,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Assembles a host and manages its lifecycle. {@link #start} runs the host on its own threads. {@link #open} creates a
@@ -72,7 +71,7 @@ import org.slf4j.Logger;
  */
 public final class HostRuntime {
 
-    private static final Logger LOG = OneLineLog.of(HostRuntime.class);
+    private static final OneLineLog LOG = OneLineLog.of(HostRuntime.class);
     private static final int QUEUED_EVENTS_MAX = 100_000;
 
     private final HostAssembly parts;

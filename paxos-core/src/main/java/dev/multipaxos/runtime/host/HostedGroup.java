@@ -24,6 +24,7 @@ import dev.multipaxos.runtime.store.StoreLifecycle;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.OutOfLine;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.catalog.GroupEntry;
@@ -33,7 +34,6 @@ import dev.multipaxos.wire.peer.Envelope;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 import org.slf4j.event.Level;
 
 /**
@@ -47,7 +47,7 @@ import org.slf4j.event.Level;
  */
 public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements PooledGroup, GroupStorage.Owner {
 
-    private static final Logger LOG = NodeLog.of(HostedGroup.class);
+    private static final OneLineLog LOG = NodeLog.of(HostedGroup.class);
 
     /** One group may use {@code 1 / SHARE} of the host's request budget. */
     private static final int SHARE = 4;

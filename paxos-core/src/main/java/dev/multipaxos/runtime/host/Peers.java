@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import org.slf4j.Logger;
 
 /**
  * Exchanges heartbeats with the other hosts. In each interval, this host sends one heartbeat to each other host, so
@@ -24,7 +23,7 @@ import org.slf4j.Logger;
  */
 final class Peers {
 
-    private static final Logger LOG = OneLineLog.of(Peers.class);
+    private static final OneLineLog LOG = OneLineLog.of(Peers.class);
 
     /**
      * The maximum factor by which the timeout for a peer's heartbeats grows on a busy machine. A standalone node uses

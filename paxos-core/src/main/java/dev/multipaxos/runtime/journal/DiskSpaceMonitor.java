@@ -3,12 +3,12 @@ package dev.multipaxos.runtime.journal;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.util.OneLineLog;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
 
 /** The free space on the node's disk, as last polled. Owned by the event loop. */
 public final class DiskSpaceMonitor {
-    private static final Logger LOG = NodeLog.of(DiskSpaceMonitor.class);
+    private static final OneLineLog LOG = NodeLog.of(DiskSpaceMonitor.class);
 
     private final int node;
     private final Supplier<DiskSpace> disk;

@@ -5,12 +5,12 @@ import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.OneLineLog;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /** Closes the storage of a node or host whose storage thread has ended. */
 public final class StorageShutdown {
-    private static final Logger LOG = NodeLog.of(StorageShutdown.class);
+    private static final OneLineLog LOG = NodeLog.of(StorageShutdown.class);
 
     private StorageShutdown() {}
 

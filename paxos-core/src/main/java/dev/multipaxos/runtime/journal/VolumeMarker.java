@@ -1,19 +1,19 @@
 package dev.multipaxos.runtime.journal;
 
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.util.OneLineLog;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Watches the file of {@code requireMarker}. Without that file the member cannot restart, and may be writing to the
  * wrong volume. Thread-safe.
  */
 public final class VolumeMarker {
-    private static final Logger LOG = NodeLog.of(VolumeMarker.class);
+    private static final OneLineLog LOG = NodeLog.of(VolumeMarker.class);
 
     private final @Nullable Path file;
     private final AtomicBoolean isChecking = new AtomicBoolean();

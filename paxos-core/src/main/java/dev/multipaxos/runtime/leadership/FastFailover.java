@@ -7,10 +7,10 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.peer.PeerNetwork;
+import dev.multipaxos.util.OneLineLog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import org.slf4j.Logger;
 
 /**
  * Starts an election without waiting for the election timeout when the transport reports that the leader's process has
@@ -22,7 +22,7 @@ import org.slf4j.Logger;
  * pre-vote. A member that has granted a lease refuses until the lease expires. Owned by the event loop.
  */
 public final class FastFailover {
-    private static final Logger LOG = NodeLog.of(FastFailover.class);
+    private static final OneLineLog LOG = NodeLog.of(FastFailover.class);
 
     private final Driver driver;
     private final PeerNetwork network;

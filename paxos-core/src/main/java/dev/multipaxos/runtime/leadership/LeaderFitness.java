@@ -12,6 +12,7 @@ import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.AddressBook;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.peer.ControlMessage.Fitness;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -19,7 +20,6 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Makes a leader transfer its leadership to a member that is clearly better ({@code docs/decisions/0080}). A leader
@@ -29,7 +29,7 @@ import org.slf4j.Logger;
  */
 public final class LeaderFitness implements Deadlines.Task {
 
-    private static final Logger LOG = NodeLog.of(LeaderFitness.class);
+    private static final OneLineLog LOG = NodeLog.of(LeaderFitness.class);
 
     /** The number of consecutive windows in which another member must be better. */
     private static final int PERSISTENT_WINDOWS = 4;

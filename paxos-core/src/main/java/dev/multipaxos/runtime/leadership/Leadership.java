@@ -21,9 +21,9 @@ import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
 import dev.multipaxos.runtime.peer.PeerNetwork;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.Command;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Tracks the leader that this node knows of, routes local commands to that leader, and notifies pending operations when
@@ -47,7 +47,7 @@ public final class Leadership implements PendingProposals.Target {
             NodeListener listener,
             Meters meters) {}
 
-    private static final Logger LOG = NodeLog.of(Leadership.class);
+    private static final OneLineLog LOG = NodeLog.of(Leadership.class);
 
     /** A duration that exceeds every retry interval. */
     private static final long LONG_NANOS = Long.MAX_VALUE / 2;

@@ -1,12 +1,8 @@
 package dev.multipaxos.runtime.loop;
 
 import dev.multipaxos.util.OneLineLog;
-import dev.multipaxos.wire.PeerText;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.Marker;
 import org.slf4j.event.Level;
-import org.slf4j.helpers.MessageFormatter;
 
 /**
  * The logger of a node's components. While a thread works for one of a host's groups, each line includes the group's
@@ -33,17 +29,17 @@ public final class NodeLog extends OneLineLog {
     /**
      * A line at level WARN or ERROR.
      *
+     * @param logger the name of the logger
      * @param pattern the message before its arguments were inserted
      * @param message the complete message, including the group's prefix
      */
     public record Warning(
-            Logger log,
+            String logger,
             Level level,
             String pattern,
             String message,
             @Nullable Throwable cause) {}
 
-    private static final long serialVersionUID = 1;
     private static final ThreadLocal<@Nullable GroupLogContext> LOG_CONTEXT = new ThreadLocal<>();
 
     private NodeLog(String name) {
@@ -51,12 +47,12 @@ public final class NodeLog extends OneLineLog {
     }
 
     /** {@return the logger of a class} */
-    public static Logger of(Class<?> type) {
+    public static OneLineLog of(Class<?> type) {
         return of(type.getName());
     }
 
     /** {@return the logger with this name} */
-    public static Logger of(String name) {
+    public static OneLineLog of(String name) {
         return new NodeLog(name);
     }
 
@@ -77,27 +73,22 @@ public final class NodeLog extends OneLineLog {
     }
 
     @Override
-    protected void handleNormalizedLoggingCall(
-            Level level,
-            @Nullable Marker marker,
-            String pattern,
-            Object @Nullable [] arguments,
-            @Nullable Throwable cause) {
+    protected Level level(Level wanted) {
         GroupLogContext logContext = LOG_CONTEXT.get();
-        Level used = logContext == null ? level : logContext.level(level);
-        if (!log.isEnabledForLevel(used)) {
-            return;
-        }
+        return logContext == null ? wanted : logContext.level(wanted);
+    }
 
-        // A group's name may contain braces, so it cannot be part of the pattern.
-        String prefix = logContext == null ? "" : logContext.prefix();
-        String formatted = MessageFormatter.basicArrayFormat(pattern, arguments);
-        String message = PeerText.oneLine(prefix + formatted);
-        if (logContext != null
-                && used.toInt() >= Level.WARN.toInt()
-                && !logContext.admits(new Warning(log, used, pattern, message, cause))) {
-            used = Level.DEBUG;
-        }
-        write(used, message, pattern, message.equals(formatted) ? arguments : null, cause);
+    @Override
+    protected String prefix() {
+        GroupLogContext logContext = LOG_CONTEXT.get();
+        return logContext == null ? "" : logContext.prefix();
+    }
+
+    @Override
+    protected boolean admits(Level level, String pattern, String message, @Nullable Throwable cause) {
+        GroupLogContext logContext = LOG_CONTEXT.get();
+        return logContext == null
+                || level.toInt() < Level.WARN.toInt()
+                || logContext.admits(new Warning(name(), level, pattern, message, cause));
     }
 }

@@ -11,6 +11,7 @@ import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.peer.AddressBook;
 import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.BootstrapConfig;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,7 +20,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Asks the leader to make this node a member, and repeats the request until it succeeds. A node that the cluster
@@ -27,7 +27,7 @@ import org.slf4j.Logger;
  * the next member. Any other node serves as soon as it has caught up. Owned by the event loop.
  */
 public final class AutomaticJoin {
-    private static final Logger LOG = NodeLog.of(AutomaticJoin.class);
+    private static final OneLineLog LOG = NodeLog.of(AutomaticJoin.class);
     private static final long RETRY_NANOS = 200_000_000;
 
     /** The deadline is long, because catching up with a large state may take hours. */

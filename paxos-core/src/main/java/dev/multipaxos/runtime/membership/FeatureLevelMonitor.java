@@ -10,8 +10,9 @@ import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
 import dev.multipaxos.runtime.peer.Handshake;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.FeatureLevels;
-import org.slf4j.Logger;
+import org.slf4j.event.Level;
 
 /**
  * Enforces the feature levels that the log records for the cluster. Peers must support these levels. Any version that
@@ -28,14 +29,23 @@ public final class FeatureLevelMonitor {
             FeatureLevelUpgrade featureLevelUpgrade,
             NodeListener listener) {}
 
-    private static final Logger LOG = NodeLog.of(FeatureLevelMonitor.class);
+    private static final OneLineLog LOG = NodeLog.of(FeatureLevelMonitor.class);
 
     private final int self;
     private final Parts parts;
     private final TurnClock clock;
     private FeatureLevels levels = FeatureLevels.NONE; // the agreed levels that were last enforced
+    private final FeatureLevels atStart;
+    private boolean hasHistory; // The first levels of an empty member are no upgrade.
 
-    public FeatureLevelMonitor(int self, Parts parts, TurnClock clock) {
+    /**
+     * Creates the monitor.
+     *
+     * @param hasExecuted whether the member had executed any slot when it started
+     */
+    public FeatureLevelMonitor(int self, Parts parts, boolean hasExecuted, TurnClock clock) {
+        this.atStart = parts.levels().now();
+        this.hasHistory = hasExecuted;
         this.self = self;
         this.parts = parts;
         this.clock = clock;
@@ -50,17 +60,22 @@ public final class FeatureLevelMonitor {
         if (now.equals(levels)) {
             return;
         }
-        int before = levels.version();
+        FeatureLevels before = levels;
         levels = now;
         parts.handshake().require(now);
         parts.storage().require(now);
-        LOG.info(
+        // Enabling a feature that all members already had is no upgrade either.
+        boolean hasRisen = !before.raisedTo(atStart)
+                .covers(new FeatureLevels(now.level(), now.version(), now.valueBytes(), now.frameBytes(), 0));
+        LOG.log(
+                hasRisen && hasHistory ? Level.INFO : Level.DEBUG,
                 "node {}: every member has {}, and a library of feature level {};"
                         + " a downgrade below that is no longer possible",
                 self,
                 now,
                 now.level());
-        if (now.version() > before) {
+        hasHistory |= hasRisen;
+        if (now.version() > before.version()) {
             parts.listener().versionChanged(now.version());
         }
     }

@@ -16,13 +16,13 @@ import dev.multipaxos.runtime.peer.BootstrapBarrier;
 import dev.multipaxos.runtime.peer.FeatureLevelUpgrade;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.PeerNetwork;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.stored.Contacts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import org.slf4j.Logger;
 
 /** Updates the rest of the node when the log changes the membership. Owned by the event loop. */
 public final class MembershipMonitor {
@@ -35,7 +35,7 @@ public final class MembershipMonitor {
             FeatureLevelUpgrade featureLevelUpgrade,
             NodeListener listener) {}
 
-    private static final Logger LOG = NodeLog.of(MembershipMonitor.class);
+    private static final OneLineLog LOG = NodeLog.of(MembershipMonitor.class);
 
     private final GroupConfig<?, ?> settings;
     private final NodeIdentity identity;

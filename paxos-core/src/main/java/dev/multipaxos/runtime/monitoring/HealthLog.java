@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.monitoring;
 import dev.multipaxos.NodeHealth;
 import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.util.OneLineLog;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
@@ -11,7 +12,6 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Logs why a node or a host is not ready: first after a grace period, and then once a minute. Also logs warnings about
@@ -20,7 +20,7 @@ import org.slf4j.Logger;
  * kind of problem has outlasted the grace period, and then every ten minutes. Not thread-safe.
  */
 public final class HealthLog {
-    private static final Logger LOG = NodeLog.of(HealthLog.class);
+    private static final OneLineLog LOG = NodeLog.of(HealthLog.class);
 
     private static final long CHECK_INTERVAL_NANOS = 1_000_000_000;
     private static final long GRACE_NANOS =

@@ -2,13 +2,13 @@ package dev.multipaxos.runtime.monitoring;
 
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.util.OneLineLog;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Delivers the events of a node or a host to the application's listener, in order, on a dedicated thread that exists
@@ -22,7 +22,7 @@ import org.slf4j.Logger;
  */
 public final class ListenerQueue<L> {
 
-    private static final Logger LOG = NodeLog.of(ListenerQueue.class);
+    private static final OneLineLog LOG = NodeLog.of(ListenerQueue.class);
     private static final long IDLE_SECONDS = 1;
 
     private final String kind;

@@ -15,14 +15,13 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Reports a node's operations to the registered meters and to Java Flight Recorder. While no meter is registered and
  * Flight Recorder is not recording, this class reads no clock and allocates no object. Thread-safe.
  */
 public final class Meters {
-    private static final Logger LOG = OneLineLog.of(Meters.class);
+    private static final OneLineLog LOG = OneLineLog.of(Meters.class);
 
     /**
      * The start of an operation whose duration is measured.

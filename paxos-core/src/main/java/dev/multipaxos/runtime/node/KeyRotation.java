@@ -15,7 +15,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Finishes one key rotation, so that no file is encrypted with an old key any more. This runs on a dedicated thread,
@@ -26,7 +25,7 @@ import org.slf4j.Logger;
  * yet.
  */
 final class KeyRotation {
-    private static final Logger LOG = OneLineLog.of(KeyRotation.class);
+    private static final OneLineLog LOG = OneLineLog.of(KeyRotation.class);
 
     private static final long POLL_MILLIS = 20;
 

@@ -19,17 +19,17 @@ import dev.multipaxos.runtime.monitoring.ListenerDispatcher;
 import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.store.QueryThreads;
 import dev.multipaxos.runtime.store.StoreLifecycle;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /** The environment of a member that shares nothing with other members. */
 final class NodeEnvironment implements Environment {
-    private static final Logger LOG = NodeLog.of(NodeEnvironment.class);
+    private static final OneLineLog LOG = NodeLog.of(NodeEnvironment.class);
 
     private final NodeSettings<?, ?> settings;
     private final Wiring wiring;

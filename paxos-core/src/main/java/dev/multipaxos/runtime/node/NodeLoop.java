@@ -41,6 +41,7 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
     private final ApplyWakeupPolicy applyWakeup;
     private final Deadlines deadlines;
     private final FitnessReports reports;
+    private final ServingLog servingLog;
     private final boolean isCatalog;
     private final long tickNanos;
     private final int heartbeatTicks;
@@ -75,6 +76,7 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
                 parts.admissionControl());
         this.deadlines = parts.deadlines();
         this.reports = parts.fitnessReports();
+        this.servingLog = new ServingLog(settings, replica, loop);
         this.isCatalog = settings.group() == BootstrapConfig.CATALOG;
         this.tickNanos = settings.timing().tick().toNanos();
         this.heartbeatTicks = settings.timing().heartbeatTicks();
@@ -177,6 +179,7 @@ public final class NodeLoop implements TransportThreadLoop.Loop {
         reports.spaceReports(spacing);
         loop.probeLinks(spacing);
         loop.campaignAtStart();
+        servingLog.poll();
     }
 
     /**

@@ -53,7 +53,6 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * A member with its own port, threads and shutdown. Either a failure or {@link #close} causes the shutdown, which
@@ -67,7 +66,7 @@ import org.slf4j.Logger;
  * @param <R> the result type
  */
 public final class NodeRuntime<C, R> {
-    private static final Logger LOG = OneLineLog.of(NodeRuntime.class);
+    private static final OneLineLog LOG = OneLineLog.of(NodeRuntime.class);
 
     /** The maximum time that a closing leader waits for another member to take over. */
     private static final long TRANSFER_TIMEOUT_NANOS = 1_000_000_000;

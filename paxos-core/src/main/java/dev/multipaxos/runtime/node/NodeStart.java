@@ -26,7 +26,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.slf4j.Logger;
 
 /**
  * Starts a node: opens the storage, replays the journal, and starts the transport and the threads. A failed start
@@ -139,7 +138,7 @@ public final class NodeStart {
     /** Checks, before the first write, that the libraries supplied by the application are present and compatible. */
     static void checkLibraries(NodeSettings<?, ?> settings) throws IOException {
         try {
-            Logger log = OneLineLog.of(NodeStart.class);
+            OneLineLog log = OneLineLog.of(NodeStart.class);
             JoinConfig joinConfig = settings.joinConfig();
             String unreachable = joinConfig == null
                     ? unreachable(settings.node(), settings.options().listenAddress(), settings.membership())
@@ -148,7 +147,8 @@ public final class NodeStart {
                 log.warn(unreachable);
             }
         } catch (LinkageError e) {
-            throw new IOException("the library needs SLF4J 2 (org.slf4j:slf4j-api) on the class path: " + e, e);
+            throw new IOException(
+                    "the library needs SLF4J 1.7.36 or later (org.slf4j:slf4j-api) on the class path: " + e, e);
         }
         ProtocolBuffers.check();
         settings.transport().check();

@@ -11,7 +11,6 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Starts the threads of a node and waits for them to end. There is no time limit on waiting for disk operations, but
@@ -19,7 +18,7 @@ import org.slf4j.Logger;
  * because it is itself waiting for the thread that closes the node. Thread-safe.
  */
 public final class NodeThreads {
-    private static final Logger LOG = OneLineLog.of(NodeThreads.class);
+    private static final OneLineLog LOG = OneLineLog.of(NodeThreads.class);
 
     /** The maximum total time for which application code can delay the shutdown of a node. */
     static final long SHUTDOWN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);

@@ -2,15 +2,15 @@ package dev.multipaxos.runtime.node;
 
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.util.OneLineLog;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import org.slf4j.Logger;
 
 /** Keeps a closing node or host running until it has replaced its lost files, because memory may hold the only copy. */
 public final class RepairBeforeClose {
-    private static final Logger LOG = NodeLog.of(RepairBeforeClose.class);
+    private static final OneLineLog LOG = NodeLog.of(RepairBeforeClose.class);
     private static final long POLL_NANOS = 1_000_000;
 
     private RepairBeforeClose() {}

@@ -22,11 +22,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.slf4j.Logger;
 
 /** Asks other members for their status, using the same request that operators use. Thread-safe. */
 final class StatusSurvey<T> {
-    private static final Logger LOG = OneLineLog.of(StatusSurvey.class);
+    private static final OneLineLog LOG = OneLineLog.of(StatusSurvey.class);
 
     private final Transport transport;
     private final Bytes hello;

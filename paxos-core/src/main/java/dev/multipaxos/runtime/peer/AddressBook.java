@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.peer;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.Contact;
 import java.util.Collection;
 import java.util.Collections;
@@ -11,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import org.slf4j.Logger;
 
 /**
  * Tracks the known addresses of nodes and connects to them. An address is only a hint: the node that responds there
@@ -19,7 +19,7 @@ import org.slf4j.Logger;
  * most recent start takes precedence. Owned by the event loop, except for {@link #members}.
  */
 public final class AddressBook {
-    private static final Logger LOG = NodeLog.of(AddressBook.class);
+    private static final OneLineLog LOG = NodeLog.of(AddressBook.class);
 
     private final int self;
     private final Transport transport;

@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.peer;
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.PaxosException.StorageRefused.Reason;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.peer.ControlMessage;
 import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.Hello.Cause;
@@ -11,7 +12,6 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Makes a node with a new data directory wait before it votes, promises or starts an election. The wait ends when a
@@ -23,7 +23,7 @@ import org.slf4j.Logger;
  * waits only once for each data directory. Owned by the event loop.
  */
 public final class BootstrapBarrier {
-    private static final Logger LOG = NodeLog.of(BootstrapBarrier.class);
+    private static final OneLineLog LOG = NodeLog.of(BootstrapBarrier.class);
     private static final long LOG_INTERVAL_NANOS = 5_000_000_000L;
     private static final long LOG_INTERVAL_NANOS_MAX = 60_000_000_000L;
 

@@ -7,6 +7,7 @@ import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
@@ -22,7 +23,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Raises the cluster's feature levels through the log. The levels are four numbers: the library's level, the
@@ -32,7 +32,7 @@ import org.slf4j.Logger;
  * the levels are raised, a {@link FeatureGuard} holds back the commands that depend on them. Owned by the event loop.
  */
 public final class FeatureLevelUpgrade implements Deadlines.Task {
-    private static final Logger LOG = NodeLog.of(FeatureLevelUpgrade.class);
+    private static final OneLineLog LOG = NodeLog.of(FeatureLevelUpgrade.class);
 
     private final NodeIdentity identity;
     private List<Integer> others;

@@ -4,10 +4,10 @@ import dev.multipaxos.Retention;
 import dev.multipaxos.runtime.journal.JournalQueue;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.util.OneLineLog;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
-import org.slf4j.Logger;
 
 /**
  * Decides which part of the journal may be truncated. Slots may be truncated if a snapshot or the state machine's own
@@ -16,7 +16,7 @@ import org.slf4j.Logger;
  * for members that merely lag. Owned by the event loop.
  */
 public final class JournalTrim {
-    private static final Logger LOG = NodeLog.of(JournalTrim.class);
+    private static final OneLineLog LOG = NodeLog.of(JournalTrim.class);
 
     /** A restart reads this many bytes of the journal so quickly that skipping them is not worth a trim. */
     private static final long SKIPPED_BYTES_MIN = 4 << 20;

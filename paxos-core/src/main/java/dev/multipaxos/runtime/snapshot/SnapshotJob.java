@@ -14,19 +14,19 @@ import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.BootstrapConfig;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Writes captured states as snapshots, one at a time, and reports the result to the loop. If the state machine or the
  * disk fails during a write, only the snapshot that is being written fails. The previous snapshot is kept.
  */
 public final class SnapshotJob implements Job {
-    private static final Logger LOG = NodeLog.of(SnapshotJob.class);
+    private static final OneLineLog LOG = NodeLog.of(SnapshotJob.class);
 
     /** Reports that a snapshot is durable. The snapshot replaces the log unless the snapshot is unverified. */
     public record Taken(SnapshotStore.Id id, long writtenMillis, boolean unverified)

@@ -6,6 +6,7 @@ import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.util.Backoff;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.ArrayList;
@@ -15,7 +16,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Fetches a snapshot from another member when this node needs slots that are no longer in any journal. Members offer
@@ -32,7 +32,7 @@ import org.slf4j.Logger;
  * <p>Owned by the thread of {@link TransferJob}.
  */
 final class SnapshotReceiver {
-    private static final Logger LOG = NodeLog.of(SnapshotReceiver.class);
+    private static final OneLineLog LOG = NodeLog.of(SnapshotReceiver.class);
 
     /**
      * An offer is accepted only after execution has stalled for this long. If execution is still advancing, another

@@ -4,8 +4,8 @@ import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.util.Backoff;
+import dev.multipaxos.util.OneLineLog;
 import java.util.function.LongSupplier;
-import org.slf4j.Logger;
 
 /**
  * Retries reading a local snapshot that was unreadable, because the state in that snapshot may exist nowhere else. If
@@ -15,7 +15,7 @@ import org.slf4j.Logger;
  * <p>Owned by the thread of {@link TransferJob}.
  */
 final class SnapshotRetry {
-    private static final Logger LOG = NodeLog.of(SnapshotRetry.class);
+    private static final OneLineLog LOG = NodeLog.of(SnapshotRetry.class);
 
     /** The delay before the first attempt. It doubles with each failure. */
     static final long PAUSE_NANOS_MIN = 1_000_000_000L;

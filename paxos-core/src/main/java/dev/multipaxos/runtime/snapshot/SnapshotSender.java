@@ -5,6 +5,7 @@ import dev.multipaxos.runtime.checkpoint.CheckpointStore;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.peer.ControlMessage;
 import dev.multipaxos.wire.peer.ControlMessage.SnapshotId;
 import java.util.ArrayDeque;
@@ -15,7 +16,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Serves this node's snapshots to members that cannot catch up from any journal. The receiver requests each chunk, so
@@ -26,7 +26,7 @@ import org.slf4j.Logger;
  * <p>Owned by the thread of {@link TransferJob}, except where a method says otherwise.
  */
 final class SnapshotSender {
-    private static final Logger LOG = NodeLog.of(SnapshotSender.class);
+    private static final OneLineLog LOG = NodeLog.of(SnapshotSender.class);
 
     /**
      * A receiver that is silent for this long is abandoned. The log that was retained for that receiver may then be

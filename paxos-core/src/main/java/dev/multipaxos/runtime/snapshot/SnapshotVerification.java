@@ -3,8 +3,8 @@ package dev.multipaxos.runtime.snapshot;
 import dev.multipaxos.Retention;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
+import dev.multipaxos.util.OneLineLog;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Protects against a state machine whose {@code restore} cannot read what its {@code writeTo} writes. For some time
@@ -19,7 +19,7 @@ import org.slf4j.Logger;
  * no less reliable than that one, so no new period begins until the node restarts. Owned by the event loop.
  */
 final class SnapshotVerification {
-    private static final Logger LOG = NodeLog.of(SnapshotVerification.class);
+    private static final OneLineLog LOG = NodeLog.of(SnapshotVerification.class);
 
     private final int self;
     private final Retention retention;

@@ -16,6 +16,7 @@ import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.peer.ControlMessage;
 import dev.multipaxos.wire.peer.PeerCodec;
@@ -25,7 +26,6 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Transfers snapshots between this node's disk and other members, in both directions and in the background. Messages
@@ -108,7 +108,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
         }
     }
 
-    private static final Logger LOG = NodeLog.of(TransferJob.class);
+    private static final OneLineLog LOG = NodeLog.of(TransferJob.class);
 
     private static final int QUEUE_MAX = 64;
     /** An operator receives larger chunks than a member, because each chunk needs its own connection. */

@@ -26,7 +26,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Finds the cluster and the id of a node that has an empty directory, by applying {@link DiscoveryRules} to rounds of
@@ -34,7 +33,7 @@ import org.slf4j.Logger;
  * response.
  */
 public final class ClusterDiscovery {
-    private static final Logger LOG = OneLineLog.of(ClusterDiscovery.class);
+    private static final OneLineLog LOG = OneLineLog.of(ClusterDiscovery.class);
 
     /**
      * How long a node listens before it bootstraps. The cluster may already exist, with members that are not among the

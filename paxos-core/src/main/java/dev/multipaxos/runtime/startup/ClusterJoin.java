@@ -31,7 +31,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Discovers the cluster that a node joins. If the node's data directory was used before, the directory identifies the
@@ -39,7 +38,7 @@ import org.slf4j.Logger;
  * cluster. Used for one start, before the storage is opened.
  */
 public final class ClusterJoin {
-    private static final Logger LOG = OneLineLog.of(ClusterJoin.class);
+    private static final OneLineLog LOG = OneLineLog.of(ClusterJoin.class);
 
     /** The interval for retrying seeds whose request failed. */
     private static final long PAUSE_MILLIS = 200;

@@ -128,7 +128,7 @@ public final class Launcher<T> {
             String reason = search.reason();
             Level level = schedule.due(reason, nowNanos);
             if (level != null) {
-                OneLineLog.of(Launcher.class).atLevel(level).log("the {} is waiting for its cluster: {}", kind, reason);
+                OneLineLog.of(Launcher.class).log(level, "the {} is waiting for its cluster: {}", kind, reason);
             }
             runtime.expire(nowNanos, this::unavailable);
             LockSupport.parkNanos(POLL_NANOS);

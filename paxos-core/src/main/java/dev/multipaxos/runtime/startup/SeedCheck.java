@@ -7,6 +7,7 @@ import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.peer.NodeIdentity;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.InstanceId;
@@ -18,7 +19,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Checks that the seeds of a joining node (the addresses passed to {@code join}) belong to the cluster that is recorded
@@ -33,7 +33,7 @@ import org.slf4j.Logger;
  * <p>Owned by the event loop. Responses arrive on the transport's threads.
  */
 public final class SeedCheck implements Participation, Deadlines.Task {
-    private static final Logger LOG = NodeLog.of(SeedCheck.class);
+    private static final OneLineLog LOG = NodeLog.of(SeedCheck.class);
 
     /** The timeout of a round of requests, and the interval between rounds. */
     private static final long ROUND_NANOS = 2_000_000_000;

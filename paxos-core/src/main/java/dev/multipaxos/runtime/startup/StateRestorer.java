@@ -10,16 +10,16 @@ import dev.multipaxos.runtime.snapshot.Snapshots;
 import dev.multipaxos.runtime.store.LostData;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.OneLineLog;
 import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Restores the state machine from the newest usable snapshot, unless the state machine's own store is more recent. An
  * instance is used for one start, before the journal is replayed.
  */
 final class StateRestorer {
-    private static final Logger LOG = NodeLog.of(StateRestorer.class);
+    private static final OneLineLog LOG = NodeLog.of(StateRestorer.class);
 
     private final GroupConfig<?, ?> settings;
     private final Execution<?, ?> execution;

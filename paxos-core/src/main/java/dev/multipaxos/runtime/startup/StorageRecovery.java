@@ -27,6 +27,7 @@ import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.util.FileErrors;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FeatureLevels;
@@ -40,14 +41,13 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.slf4j.Logger;
 
 /**
  * Recovers a node's state from its storage: restores a snapshot, executes the chosen slots after it, and keeps the rest
  * of the journal as the acceptor's state. Used for one start, on the starting thread.
  */
 public final class StorageRecovery {
-    private static final Logger LOG = NodeLog.of(StorageRecovery.class);
+    private static final OneLineLog LOG = NodeLog.of(StorageRecovery.class);
 
     private final GroupConfig<?, ?> settings;
     private final DurableStorage storage;

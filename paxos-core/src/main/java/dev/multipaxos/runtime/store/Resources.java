@@ -4,11 +4,11 @@ import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.NodeLog;
-import org.slf4j.Logger;
+import dev.multipaxos.util.OneLineLog;
 
 /** Closes objects of the application. */
 public final class Resources {
-    private static final Logger LOG = NodeLog.of(Resources.class);
+    private static final OneLineLog LOG = NodeLog.of(Resources.class);
 
     private Resources() {}
 

@@ -2,20 +2,20 @@ package dev.multipaxos.runtime.store;
 
 import dev.multipaxos.StoreReporter;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.util.OneLineLog;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
 
 /**
  * Lets the stores of a node or a host {@linkplain StoreReporter#checkStoreFiles check their files}, one check at a
  * time. The checks run in the background, because a store's volume must not hold up the journal. Thread-safe.
  */
 public final class StoreFileCheck {
-    private static final Logger LOG = NodeLog.of(StoreFileCheck.class);
+    private static final OneLineLog LOG = NodeLog.of(StoreFileCheck.class);
     private static final long INTERVAL_NANOS = 1_000_000_000;
 
     /** A store that has not answered for this long counts as damaged, and no further status waits for it. */

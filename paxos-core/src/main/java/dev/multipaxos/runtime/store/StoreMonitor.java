@@ -9,6 +9,7 @@ import dev.multipaxos.StoreStatus;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,7 +23,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Adds the stores of a node or a host to its status. A status must not block, so it has the free space from the last
@@ -30,7 +30,7 @@ import org.slf4j.Logger;
  * current. Thread-safe.
  */
 public final class StoreMonitor {
-    private static final Logger LOG = NodeLog.of(StoreMonitor.class);
+    private static final OneLineLog LOG = NodeLog.of(StoreMonitor.class);
 
     private static final long INTERVAL_NANOS = 1_000_000_000;
 

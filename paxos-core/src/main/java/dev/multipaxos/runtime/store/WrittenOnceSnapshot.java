@@ -2,10 +2,10 @@ package dev.multipaxos.runtime.store;
 
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import org.slf4j.Logger;
 
 /**
  * Ensures that {@code writeTo} is called on a database snapshot that has no {@code close} method. Such a snapshot can
@@ -14,7 +14,7 @@ import org.slf4j.Logger;
  * one thread at a time.
  */
 public final class WrittenOnceSnapshot implements Snapshot, AutoCloseable {
-    private static final Logger LOG = NodeLog.of(WrittenOnceSnapshot.class);
+    private static final OneLineLog LOG = NodeLog.of(WrittenOnceSnapshot.class);
 
     private final Snapshot snapshot;
     private boolean isWritten;

@@ -22,7 +22,8 @@ public final class ProtocolBuffers {
             throw new IOException(
                     "the library needs Protocol Buffers " + OLDEST_VERSION
                             + " or a later 4.x (com.google.protobuf:protobuf-java), but the class path has another version or"
-                            + " none: " + why,
+                            + " none. If your application needs another version, replace paxos-core, paxos-storage and"
+                            + " paxos-transport-netty with dev.multipaxos:paxos-shaded. The cause: " + why,
                     e);
         }
     }

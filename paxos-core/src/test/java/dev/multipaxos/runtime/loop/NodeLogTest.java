@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import dev.multipaxos.util.OneLineLog;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
@@ -21,7 +21,7 @@ class NodeLogTest {
         }
     }
 
-    private final Logger log = NodeLog.of(NodeLogTest.class);
+    private final OneLineLog log = NodeLog.of(NodeLogTest.class);
     private final ch.qos.logback.classic.Logger backend =
             (ch.qos.logback.classic.Logger) LoggerFactory.getLogger(NodeLogTest.class);
     private final ListAppender<ILoggingEvent> lines = new ListAppender<>() {

@@ -21,7 +21,6 @@ import javax.crypto.Mac;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * The encryption keys that a {@code FileStorage} uses during one run, that is, from the time it is opened until it is
@@ -36,7 +35,7 @@ import org.slf4j.Logger;
  * <p>Thread-safe.
  */
 public final class Keyring {
-    private static final Logger LOG = OneLineLog.of(Keyring.class);
+    private static final OneLineLog LOG = OneLineLog.of(Keyring.class);
 
     /** The size of an AES-256 key. */
     static final int KEY_BYTES = 32;

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import org.slf4j.Logger;
 
 /**
  * Deletes obsolete files in the background. Freeing tens of megabytes at once delays the journal's fsyncs for longer
@@ -20,7 +19,7 @@ public final class BackgroundDeleter {
     /** The maximum number of bytes that one step truncates. */
     static final int STEP_BYTES = 4 * 1024 * 1024;
 
-    private static final Logger LOG = OneLineLog.of(BackgroundDeleter.class);
+    private static final OneLineLog LOG = OneLineLog.of(BackgroundDeleter.class);
 
     private final Disk disk;
     private final Executor background;

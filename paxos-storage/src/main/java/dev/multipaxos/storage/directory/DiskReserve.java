@@ -12,7 +12,6 @@ import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * The file {@code RESERVE}, which sets disk space aside. The file is filled with zeros so that no other program can
@@ -40,7 +39,7 @@ public final class DiskReserve implements SpareSpace {
      */
     private static final int SKIPS_AFTER_FAILURE = 16;
 
-    private static final Logger LOG = OneLineLog.of(DiskReserve.class);
+    private static final OneLineLog LOG = OneLineLog.of(DiskReserve.class);
 
     private final Disk disk;
     private final int segmentBytes;

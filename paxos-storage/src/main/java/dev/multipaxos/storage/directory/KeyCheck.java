@@ -14,14 +14,13 @@ import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.TreeSet;
-import org.slf4j.Logger;
 
 /**
  * Checks at startup, before any file is modified, that the encryption key of every file is available. Without this
  * check, a missing or wrong key could later be mistaken for corruption, and the node would try to repair the file.
  */
 public final class KeyCheck {
-    private static final Logger LOG = OneLineLog.of(KeyCheck.class);
+    private static final OneLineLog LOG = OneLineLog.of(KeyCheck.class);
 
     private final Disk disk;
     private final Keyring keys;

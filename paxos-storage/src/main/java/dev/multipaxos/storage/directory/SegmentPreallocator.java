@@ -20,7 +20,6 @@ import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Preallocates the next segment at its full size, so that an fsync need not update the file size. A preallocated
@@ -31,7 +30,7 @@ import org.slf4j.Logger;
  * unless the process has merely run out of descriptors or memory.
  */
 public final class SegmentPreallocator {
-    private static final Logger LOG = OneLineLog.of(SegmentPreallocator.class);
+    private static final OneLineLog LOG = OneLineLog.of(SegmentPreallocator.class);
 
     /** While free space does not increase, {@link #retry} makes only one attempt in this many calls. */
     private static final int RETRIES_SKIPPED_MAX = 16;

@@ -10,7 +10,6 @@ import dev.multipaxos.storage.format.SegmentHeader;
 import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
-import org.slf4j.Logger;
 
 /**
  * Tracks the free space of the disk. Below {@code warnBytes} the level is {@link Level#LOW}. Below {@code stopBytes},
@@ -20,7 +19,7 @@ import org.slf4j.Logger;
  * because a node with a full disk does not lead. Thread-safe.
  */
 public final class SpaceGauge {
-    private static final Logger LOG = OneLineLog.of(SpaceGauge.class);
+    private static final OneLineLog LOG = OneLineLog.of(SpaceGauge.class);
 
     /** On a large volume, a warning is raised if there is space for fewer than this many segments. */
     static final int WARN_SEGMENTS = 16;

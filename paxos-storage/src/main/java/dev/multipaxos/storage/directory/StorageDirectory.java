@@ -32,7 +32,6 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Manages the two metadata files of a data directory. The identity file records which node owns the directory, and the
@@ -57,7 +56,7 @@ public final class StorageDirectory {
 
     private static final String REWRITTEN = "{}: is missing, corrupt or stale, and is written again";
 
-    private static final Logger LOG = OneLineLog.of(StorageDirectory.class);
+    private static final OneLineLog LOG = OneLineLog.of(StorageDirectory.class);
 
     private final Disk disk;
     private final LongSupplier random;

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * range covers only part of a block.
  */
 final class DirectFile implements DiskFile {
-    /** The open option for direct I/O, or null if this JDK has none. */
-    static final @Nullable OpenOption DIRECT = direct();
+    /** The open option for direct I/O, or null if it is not used on this system, or this JDK has none. */
+    static final @Nullable OpenOption DIRECT = FileSystemDisk.USES_DIRECT_IO ? direct() : null;
 
     /** The customary block size, used when the file system reports none. */
     private static final int BLOCK_BYTES_DEFAULT = 4096;

@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Writes a file with direct I/O, for a caller that syncs every write and mostly writes sequentially ({@code
@@ -21,7 +20,7 @@ import org.slf4j.Logger;
  * <p>The file must consist of whole pages, and may be extended only by whole pages.
  */
 final class DirectWrites implements DiskFile {
-    private static final Logger LOG = OneLineLog.of(DirectWrites.class);
+    private static final OneLineLog LOG = OneLineLog.of(DirectWrites.class);
 
     /**
      * The page size. The journal's first write to a page covers the whole page, so the page need not be read from disk.

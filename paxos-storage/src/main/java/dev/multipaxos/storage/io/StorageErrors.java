@@ -16,7 +16,7 @@ public final class StorageErrors {
 
     /** The error text for a segment after which the journal continues in another directory. */
     public static final String ABANDONED = "it was moved, or its volume was unmounted, while the member was running."
-            + " The member went on in another directory, so this one may lack acknowledged commands";
+            + " The member then wrote its data to another directory, so this one may lack acknowledged commands";
 
     private StorageErrors() {}
 

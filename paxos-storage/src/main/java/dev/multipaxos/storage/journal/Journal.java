@@ -20,7 +20,6 @@ import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Writes the journal. A batch costs one fsync. The journal moves to the next segment only when all records in the
@@ -49,7 +48,7 @@ public final class Journal {
      */
     private static final int MEASURES_PER_SEGMENT = 16;
 
-    private static final Logger LOG = OneLineLog.of(Journal.class);
+    private static final OneLineLog LOG = OneLineLog.of(Journal.class);
 
     private final StorageDirectory directory;
     private final SegmentPreallocator segmentPreallocator;

@@ -9,6 +9,7 @@ import dev.multipaxos.storage.directory.StorageDirectory;
 import dev.multipaxos.storage.directory.TailCopy;
 import dev.multipaxos.storage.disk.Disk;
 import dev.multipaxos.storage.disk.DiskFile;
+import dev.multipaxos.storage.disk.FileSystemDisk;
 import dev.multipaxos.storage.format.BatchSummary;
 import dev.multipaxos.storage.format.ChainedCrc;
 import dev.multipaxos.storage.format.CorruptRange;
@@ -30,7 +31,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
+import org.slf4j.event.Level;
 
 /**
  * Replays the journal batch by batch and determines where it ends.
@@ -53,7 +54,7 @@ import org.slf4j.Logger;
  * before the restart, because its key must not be used again ({@link Keyring}).
  */
 public final class JournalRecovery {
-    private static final Logger LOG = OneLineLog.of(JournalRecovery.class);
+    private static final OneLineLog LOG = OneLineLog.of(JournalRecovery.class);
 
     private final Disk disk;
     private final StorageDirectory directory;
@@ -203,7 +204,8 @@ public final class JournalRecovery {
         DiskFile direct = segment.openPastCache(disk);
         if (direct == null) {
             pastCache = false;
-            LOG.warn(
+            LOG.log(
+                    FileSystemDisk.USES_DIRECT_IO ? Level.WARN : Level.DEBUG,
                     "{}: the file system does not support direct I/O. If a write to this disk ever fails,"
                             + " restart the machine, not only the process",
                     disk.describe(segment.name));

@@ -16,7 +16,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import org.slf4j.Logger;
 
 /**
  * Removes obsolete segments, oldest first. First, a manifest that no longer lists these segments is made durable. Then
@@ -27,7 +26,7 @@ import org.slf4j.Logger;
  * <p>Owned by the storage thread.
  */
 public final class Trimmer {
-    private static final Logger LOG = OneLineLog.of(Trimmer.class);
+    private static final OneLineLog LOG = OneLineLog.of(Trimmer.class);
 
     /** The group id of a trim request that applies to all groups. */
     public static final int ALL_GROUPS = 0;

@@ -28,7 +28,6 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * The snapshots in the directory of a {@code FileStorage}, one per file. A file has a temporary name until all of it is
@@ -48,7 +47,7 @@ import org.slf4j.Logger;
  * threads.
  */
 public final class FileSnapshots implements SnapshotStore {
-    private static final Logger LOG = OneLineLog.of(FileSnapshots.class);
+    private static final OneLineLog LOG = OneLineLog.of(FileSnapshots.class);
 
     /**
      * Used instead of a chunk number when the header or the trailer could not be read, or when the file could not be

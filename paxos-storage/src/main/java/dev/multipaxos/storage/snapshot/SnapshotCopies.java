@@ -11,14 +11,13 @@ import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import org.slf4j.Logger;
 
 /**
  * Reduces the copies of one snapshot to one file. A snapshot is renamed when its status changes, so a directory that
  * was copied in several passes can hold it under several names. Any of these copies may be incomplete.
  */
 final class SnapshotCopies {
-    private static final Logger LOG = OneLineLog.of(SnapshotCopies.class);
+    private static final OneLineLog LOG = OneLineLog.of(SnapshotCopies.class);
 
     private SnapshotCopies() {}
 

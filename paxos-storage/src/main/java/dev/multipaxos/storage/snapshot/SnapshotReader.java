@@ -9,11 +9,10 @@ import dev.multipaxos.storage.io.StorageErrors;
 import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import org.slf4j.Logger;
 
 /** Reads a snapshot chunk by chunk, and returns no data from a chunk whose CRC is wrong. */
 final class SnapshotReader implements SnapshotStore.Reader {
-    private static final Logger LOG = OneLineLog.of(SnapshotReader.class);
+    private static final OneLineLog LOG = OneLineLog.of(SnapshotReader.class);
     private static final long NONE = -1;
 
     private final FileSnapshots store;

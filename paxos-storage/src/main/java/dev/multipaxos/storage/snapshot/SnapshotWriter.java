@@ -13,14 +13,13 @@ import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Writes a snapshot chunk by chunk, so that only one chunk is in memory regardless of the snapshot's size. The file is
  * synced periodically, so that the disk never has to flush gigabytes while the journal waits for its own fsync.
  */
 final class SnapshotWriter implements SnapshotStore.Writer {
-    private static final Logger LOG = OneLineLog.of(SnapshotWriter.class);
+    private static final OneLineLog LOG = OneLineLog.of(SnapshotWriter.class);
 
     /** The number of bytes between two fsyncs: 4 MiB, which a disk writes in roughly ten milliseconds. */
     static final int SYNC_BYTES = 4 * 1024 * 1024;

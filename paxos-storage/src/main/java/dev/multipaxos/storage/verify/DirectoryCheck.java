@@ -17,7 +17,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Compares the directory with what the running storage has written, and so notices files that another program has
@@ -25,7 +24,7 @@ import org.slf4j.Logger;
  * reported like corrupt ones. The content of sealed segments is left to the scrubber. Owned by the storage thread.
  */
 public final class DirectoryCheck {
-    private static final Logger LOG = OneLineLog.of(DirectoryCheck.class);
+    private static final OneLineLog LOG = OneLineLog.of(DirectoryCheck.class);
     private static final long INTERVAL_NANOS = 2_000_000_000L;
 
     /** A simulated storage has no clock, so one in this many polls runs a check. */

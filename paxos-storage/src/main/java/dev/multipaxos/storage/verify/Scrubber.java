@@ -20,7 +20,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Periodically rereads the snapshots and the sealed segments (the segments that are no longer written to), at a limited
@@ -35,7 +34,7 @@ import org.slf4j.Logger;
  * method waits for the current step to finish, but cuts short a pause between steps.
  */
 public final class Scrubber implements Closeable {
-    private static final Logger LOG = OneLineLog.of(Scrubber.class);
+    private static final OneLineLog LOG = OneLineLog.of(Scrubber.class);
 
     /** The amount read between two pauses, 256 KiB. A larger record is read in one step. */
     static final int STEP_BYTES = 256 * 1024;

@@ -170,8 +170,7 @@ class ArchitectureTest {
                 "dev.multipaxos.util.Backoff",
                 "dev.multipaxos.util.LatencyEstimate",
                 "dev.multipaxos.util.OneLineLog",
-                "java.nio.ByteBuffer",
-                "org.slf4j.Logger");
+                "java.nio.ByteBuffer");
         classes()
                 .that()
                 .resideInAPackage(SENDER)
@@ -331,6 +330,12 @@ class ArchitectureTest {
     void the_library_logs_through_a_logger_that_escapes_line_breaks() throws IOException {
         assertThat(librarySourcesWith("LoggerFactory"))
                 .containsExactly("paxos-core/src/main/java/dev/multipaxos/util/OneLineLog.java");
+    }
+
+    @Test
+    void the_library_renames_and_deletes_files_in_one_class_which_retries_on_windows() throws IOException {
+        assertThat(librarySourcesWith("\\bFiles(\\.|::)(move|delete)|renameTo|toFile\\(\\)\\.delete"))
+                .containsExactly("paxos-core/src/main/java/dev/multipaxos/util/FileChanges.java");
     }
 
     @Test

@@ -78,7 +78,7 @@ class LibrariesTest {
                 Class.forName("com.google.protobuf.CodedInputStream");
         assertThat(startWith(Logger.class))
                 .startsWith("node 1 cannot start: the library needs Protocol Buffers " + protocVersion() + " or ")
-                .contains("com.google.protobuf:protobuf-java");
-        assertThat(startWith(protocolBuffers)).startsWith("node 1 cannot start: the library needs SLF4J 2");
+                .contains("com.google.protobuf:protobuf-java", "dev.multipaxos:paxos-shaded");
+        assertThat(startWith(protocolBuffers)).startsWith("node 1 cannot start: the library needs SLF4J 1.7.36");
     }
 }

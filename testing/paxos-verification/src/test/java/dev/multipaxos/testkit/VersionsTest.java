@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Limits;
 import dev.multipaxos.Membership;
@@ -16,6 +17,8 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.fixtures.Warnings;
+import dev.multipaxos.runtime.membership.FeatureLevelMonitor;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FeatureLevels;
@@ -197,6 +200,33 @@ class VersionsTest {
     private void awaitVersion(int version) {
         Cluster.await(() ->
                 nodes.keySet().stream().allMatch(id -> Integer.valueOf(version).equals(reportedVersions.get(id))));
+    }
+
+    @Test
+    void a_member_logs_once_per_start_that_it_serves_and_its_levels_only_after_an_upgrade() {
+        try (Warnings serving = new Warnings("dev.multipaxos.runtime.node.ServingLog", Level.INFO);
+                Warnings levels = new Warnings(FeatureLevelMonitor.class.getName(), Level.INFO)) {
+            bootstrap(1);
+            awaitVersion(1);
+            Cluster.await(() -> serving.lines().size() >= 3);
+            restart(3, 1);
+            assertThat(versionAt(3)).isOne();
+            awaitVersion(1);
+            Cluster.await(() -> serving.lines().size() >= 4);
+
+            assertThat(levels.lines()).isEmpty();
+            assertThat(serving.lines())
+                    .containsExactlyInAnyOrder(
+                            "node 1 serves at local:1",
+                            "node 2 serves at local:2",
+                            "node 3 serves at local:3",
+                            "node 3 serves at local:3");
+
+            List.of(1, 2, 3).forEach(id -> restart(id, 2));
+            awaitVersion(2);
+
+            assertThat(levels.lines()).hasSize(3).allMatch(line -> line.contains("every member has version 2 of"));
+        }
     }
 
     /** Only the leader has voted for the command that raises the cluster's version, so that command is not chosen. */

@@ -9,12 +9,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import org.slf4j.Logger;
 
 /** Utilities for asynchronous steps. */
 public final class Futures {
 
-    private static final Logger LOG = OneLineLog.of(Futures.class);
+    private static final OneLineLog LOG = OneLineLog.of(Futures.class);
 
     private static final int WINDOW = 256;
 

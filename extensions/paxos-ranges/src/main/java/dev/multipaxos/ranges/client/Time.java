@@ -14,7 +14,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * A client's source of time. It never uses the local wall clock directly. It either uses a bounded clock, or reads the
@@ -22,7 +21,7 @@ import org.slf4j.Logger;
  */
 final class Time {
 
-    private static final Logger LOG = OneLineLog.of(Time.class);
+    private static final OneLineLog LOG = OneLineLog.of(Time.class);
 
     /**
      * With correct clocks, a timestamp is ahead of real time by at most twice the largest error bound plus a round

@@ -24,7 +24,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /** The replicas that one host keeps in a {@link RangeStore}. They share the store and a cache budget. Thread-safe. */
 public final class DiskRanges implements StoreFactory<ManagedStateMachine<Request, Response>>, AutoCloseable {
@@ -32,7 +31,7 @@ public final class DiskRanges implements StoreFactory<ManagedStateMachine<Reques
     /** The interval at which {@link #tick} must be called. */
     public static final Duration TICK = Duration.ofSeconds(1);
 
-    private static final Logger LOG = OneLineLog.of(DiskRanges.class);
+    private static final OneLineLog LOG = OneLineLog.of(DiskRanges.class);
     private static final int FORMAT = 1;
 
     // The key of each row starts with the number of its replica. These numbers are positive, so the rows of all

@@ -16,7 +16,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Stops the ranges on a host from growing once they together reach the host's heap limit for range data. A follower
@@ -28,7 +27,7 @@ import org.slf4j.Logger;
  */
 public final class HeapGuard {
 
-    private static final Logger LOG = OneLineLog.of(HeapGuard.class);
+    private static final OneLineLog LOG = OneLineLog.of(HeapGuard.class);
     private static final long RENEW_NANOS = 3_000_000_000L;
 
     private record Size(long bytes, long overwritten) {}

@@ -22,7 +22,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Maintains one range while this host leads it: finishes abandoned transactions, triggers the collection of old
@@ -31,7 +30,7 @@ import org.slf4j.Logger;
  */
 final class RangeMaintainer {
 
-    private static final Logger LOG = OneLineLog.of(RangeMaintainer.class);
+    private static final OneLineLog LOG = OneLineLog.of(RangeMaintainer.class);
 
     /** The interval at which an idle range's clock is advanced while the range has old versions. */
     private static final long CLOCK_ADVANCE_NANOS = 5_000_000_000L;

@@ -8,7 +8,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * A background task. After the task has completed or failed, a later maintenance tick starts it again. Only one thread
@@ -16,7 +15,7 @@ import org.slf4j.Logger;
  */
 final class RetriedTask {
 
-    private static final Logger LOG = OneLineLog.of(RetriedTask.class);
+    private static final OneLineLog LOG = OneLineLog.of(RetriedTask.class);
 
     /** A task is a problem after this many consecutive failures, like the library's other background work. */
     private static final int FAILURES_REPORTED = 5;

@@ -22,7 +22,6 @@ import dev.multipaxos.util.OneLineLog;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Decides when a range splits, and when it merges into the preceding range. A step that fails stays due, so that the
@@ -30,7 +29,7 @@ import org.slf4j.Logger;
  */
 final class SplitMergePolicy {
 
-    private static final Logger LOG = OneLineLog.of(SplitMergePolicy.class);
+    private static final OneLineLog LOG = OneLineLog.of(SplitMergePolicy.class);
 
     /** If an oversized range has not split, the search for a split point is repeated at this interval. */
     private static final long MIDDLE_EVERY_NANOS = 10_000_000_000L;

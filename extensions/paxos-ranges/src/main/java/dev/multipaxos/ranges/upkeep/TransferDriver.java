@@ -25,7 +25,6 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Carries out the remaining steps of a transfer, which moves keys from one range to another ({@code
@@ -34,7 +33,7 @@ import org.slf4j.Logger;
  */
 final class TransferDriver {
 
-    private static final Logger LOG = OneLineLog.of(TransferDriver.class);
+    private static final OneLineLog LOG = OneLineLog.of(TransferDriver.class);
 
     /**
      * Keys are copied in rounds. Once a round copies fewer bytes than this, or after ROUNDS_MAX rounds, the keys are

@@ -14,7 +14,6 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Decides in log order whether a transaction may commit, and applies its writes. The command holds the rows that the
@@ -22,7 +21,7 @@ import org.slf4j.Logger;
  * command, the rows, the schema, and the slot of each table's last change.
  */
 final class Certification {
-    private static final Logger LOG = OneLineLog.of(Certification.class);
+    private static final OneLineLog LOG = OneLineLog.of(Certification.class);
 
     private final Statements statements;
     private final LastChanges lastChanges;

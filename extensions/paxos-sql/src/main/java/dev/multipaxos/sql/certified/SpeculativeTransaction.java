@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 import org.sqlite.SQLiteConnection;
 import org.sqlite.core.DB;
 
@@ -24,7 +23,7 @@ import org.sqlite.core.DB;
  * command that is replicated.
  */
 public final class SpeculativeTransaction {
-    private static final Logger LOG = OneLineLog.of(SpeculativeTransaction.class);
+    private static final OneLineLog LOG = OneLineLog.of(SpeculativeTransaction.class);
     private static final int CACHED_BYTES_MAX = 16 << 10;
     private static final int OBJECT_BYTES = 40;
 

@@ -27,7 +27,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 import org.sqlite.ProgressHandler;
 
 /**
@@ -36,7 +35,7 @@ import org.sqlite.ProgressHandler;
  * the effects already contain their results. One thread at a time uses an instance.
  */
 public final class EffectApplier {
-    private static final Logger LOG = OneLineLog.of(EffectApplier.class);
+    private static final OneLineLog LOG = OneLineLog.of(EffectApplier.class);
 
     /**
      * How long a receipt is kept, measured by the timestamps in the log. This is far longer than any caller retries.

@@ -7,6 +7,7 @@ import dev.multipaxos.sql.proto.SqlProto.Effect;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.sqlite.SqlLimits;
+import dev.multipaxos.util.FileChanges;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
@@ -15,14 +16,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * The encoded effects of one batch of transactions. A large batch overflows into a temporary file. One thread at a time
  * uses an instance.
  */
 public final class EffectLog implements AutoCloseable {
-    private static final Logger LOG = OneLineLog.of(EffectLog.class);
+    private static final OneLineLog LOG = OneLineLog.of(EffectLog.class);
     private static final int BUFFER_BYTES_MAX = 2 << 20;
 
     private final Path overflowFile;
@@ -75,7 +75,7 @@ public final class EffectLog implements AutoCloseable {
 
     private void spill() throws IOException {
         if (overflow == null) {
-            Files.deleteIfExists(overflowFile);
+            FileChanges.deleteIfExists(overflowFile);
             Files.createFile(overflowFile, OwnerOnly.file(overflowFile));
             overflow = new RandomAccessFile(overflowFile.toFile(), "rw");
         }
@@ -110,7 +110,7 @@ public final class EffectLog implements AutoCloseable {
         if (overflow != null) {
             try {
                 overflow.close();
-                Files.deleteIfExists(overflowFile);
+                FileChanges.deleteIfExists(overflowFile);
             } catch (IOException e) {
                 LOG.warn("cannot delete {}", overflowFile, e);
             }

@@ -19,14 +19,13 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Makes a session safe for JDBC: runs one call at a time, translates failures, enforces the network timeout, and lets
  * other threads cancel a call or close the session.
  */
 final class GuardedSession {
-    private static final Logger LOG = OneLineLog.of(GuardedSession.class);
+    private static final OneLineLog LOG = OneLineLog.of(GuardedSession.class);
     private static final long CANCEL_INTERVAL_MILLIS = 50;
 
     private final Sessions sessions;

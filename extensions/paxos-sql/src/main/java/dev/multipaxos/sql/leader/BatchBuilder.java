@@ -27,7 +27,6 @@ import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Grants the write lock to one transaction at a time, and collects the finished transactions in a batch, which is
@@ -39,7 +38,7 @@ import org.slf4j.Logger;
  * replayed in the next batch ({@link StepRunner}).
  */
 final class BatchBuilder {
-    private static final Logger LOG = OneLineLog.of(BatchBuilder.class);
+    private static final OneLineLog LOG = OneLineLog.of(BatchBuilder.class);
 
     /**
      * How long the lock holder may be idle while finished transactions in its batch wait to commit. The holder is then

@@ -20,7 +20,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Proposes a batch of executed transactions, and responds to those transactions once the outcome is known. The proposal
@@ -31,7 +30,7 @@ import org.slf4j.Logger;
  * once the members have finished that work.
  */
 final class BatchProposer {
-    private static final Logger LOG = OneLineLog.of(BatchProposer.class);
+    private static final OneLineLog LOG = OneLineLog.of(BatchProposer.class);
     private static final int HEADER_BYTES = 96; // the fields of a command other than the effects
     private static final int CHUNK_BYTES_MAX = 1 << 20;
     private static final int CHUNKS_IN_FLIGHT = 4;

@@ -23,7 +23,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Executes the cluster's transactions while this member leads, and proposes their changes in batches, one batch at a
@@ -36,7 +35,7 @@ import org.slf4j.Logger;
  * discarded. This happens only if another member's batch was chosen.
  */
 public final class Sequencer implements AutoCloseable {
-    private static final Logger LOG = OneLineLog.of(Sequencer.class);
+    private static final OneLineLog LOG = OneLineLog.of(Sequencer.class);
     private static final long BUSY_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long IDLE_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 

@@ -16,14 +16,13 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Runs the queries of one transaction on a linearizable snapshot of this member's database. The methods are guarded by
  * the mutex of the {@link Sequencer} and do not block. They queue tasks, which an executor runs one after the other.
  */
 final class SnapshotRunner {
-    private static final Logger LOG = OneLineLog.of(SnapshotRunner.class);
+    private static final OneLineLog LOG = OneLineLog.of(SnapshotRunner.class);
     private static final Statement NO_OP =
             Statement.newBuilder().setSql("SELECT 1").setQuery(true).build();
 

@@ -21,7 +21,6 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Keeps this member's database file small, on the thread {@code paxos-sql-compact}. Each round does the following:
@@ -39,7 +38,7 @@ import org.slf4j.Logger;
  * switch durable stops the member.
  */
 final class Compactor implements AutoCloseable {
-    private static final Logger LOG = OneLineLog.of(Compactor.class);
+    private static final OneLineLog LOG = OneLineLog.of(Compactor.class);
     private static final long EXPIRY_NANOS = TimeUnit.HOURS.toNanos(1);
     private static final long PAGE_BYTES = 4_096;
     private static final long BUSY_FREE_PAGES = 256; // While writes continue, fewer free pages are left for reuse.

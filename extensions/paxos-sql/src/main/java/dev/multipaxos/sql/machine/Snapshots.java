@@ -12,6 +12,7 @@ import dev.multipaxos.sql.store.DatabaseFiles;
 import dev.multipaxos.sql.store.LibraryTables;
 import dev.multipaxos.sql.store.Readers;
 import dev.multipaxos.sql.store.Supervisor;
+import dev.multipaxos.util.FileChanges;
 import dev.multipaxos.util.OneLineLog;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -27,7 +28,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 import org.sqlite.SQLiteConnection;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.core.DB;
@@ -38,7 +38,7 @@ import org.sqlite.core.DB;
  * {@link Dump}, which members of earlier versions can read.
  */
 final class Snapshots {
-    private static final Logger LOG = OneLineLog.of(Snapshots.class);
+    private static final OneLineLog LOG = OneLineLog.of(Snapshots.class);
     // By default, a backup gives up on a member that has written nothing for ten minutes.
     private static final Duration COMPACTION_MAX = Duration.ofMinutes(5);
     // A snapshot fails before it leaves less free space, because a member stops if it cannot apply a slot.
@@ -132,7 +132,7 @@ final class Snapshots {
                 CompactCopy.write(source, compact);
                 CompactCopy.complete(source, compact, supervisor);
             }
-            Files.move(compact, copy, StandardCopyOption.ATOMIC_MOVE);
+            FileChanges.move(compact, copy, StandardCopyOption.ATOMIC_MOVE);
         } catch (SQLException | IOException e) {
             LOG.warn(
                     "a snapshot of the database in {} includes its unused space, because it cannot be compacted: {}",

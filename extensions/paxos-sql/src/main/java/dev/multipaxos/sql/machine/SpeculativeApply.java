@@ -14,7 +14,6 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * One attempt to apply the chunks of a batch before its last command arrives. The attempt's thread takes the database
@@ -25,7 +24,7 @@ import org.slf4j.Logger;
  * <p>The attempt uses the apply thread's connection. The apply thread must not use it until the attempt has ended.
  */
 final class SpeculativeApply {
-    private static final Logger LOG = OneLineLog.of(SpeculativeApply.class);
+    private static final OneLineLog LOG = OneLineLog.of(SpeculativeApply.class);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
     private final long id;

@@ -22,7 +22,6 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * The chunks that have arrived since the last batch was applied, in a temporary file. The file is never synced, and the
@@ -30,7 +29,7 @@ import org.slf4j.Logger;
  * Thread-safe. A failure of the file is an {@link UncheckedIOException}.
  */
 final class StagedChunks {
-    private static final Logger LOG = OneLineLog.of(StagedChunks.class);
+    private static final OneLineLog LOG = OneLineLog.of(StagedChunks.class);
 
     /** A larger file is deleted in the background, because the file system needs time to free its blocks. */
     private static final long SMALL_FILE_BYTES = 16 << 20;

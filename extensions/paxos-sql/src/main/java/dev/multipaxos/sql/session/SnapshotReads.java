@@ -12,11 +12,10 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import org.slf4j.Logger;
 
 /** The client side of a session's reads, which run on snapshots and take no lock. */
 final class SnapshotReads {
-    private static final Logger LOG = OneLineLog.of(SnapshotReads.class);
+    private static final OneLineLog LOG = OneLineLog.of(SnapshotReads.class);
 
     private final Sessions.Caller caller;
     private final Duration retryTimeout;

@@ -3,7 +3,6 @@ package dev.multipaxos.sql.sqlite;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.UnpackDirectory;
 import java.nio.file.Path;
-import org.slf4j.Logger;
 import org.sqlite.SQLiteJDBCLoader;
 
 /**
@@ -11,7 +10,7 @@ import org.sqlite.SQLiteJDBCLoader;
  * at a normal exit, so every killed process would leave one behind.
  */
 public final class NativeLibrary {
-    private static final Logger LOG = OneLineLog.of(NativeLibrary.class);
+    private static final OneLineLog LOG = OneLineLog.of(NativeLibrary.class);
     private static final String UNPACK_PROPERTY = "org.sqlite.tmpdir";
 
     private static boolean hasTried; // guarded by SQLiteJDBCLoader.class

@@ -11,7 +11,6 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import org.slf4j.Logger;
 
 /**
  * Keeps SQLite's temporary files (statement journals and sorted runs) in the directory of a database. The system's
@@ -23,7 +22,7 @@ import org.slf4j.Logger;
  * guards all state.
  */
 public final class TemporaryFiles implements AutoCloseable {
-    private static final Logger LOG = OneLineLog.of(TemporaryFiles.class);
+    private static final OneLineLog LOG = OneLineLog.of(TemporaryFiles.class);
     private static final List<TemporaryFiles> OPEN = new ArrayList<>();
     private static String configured = ""; // the value that this class set last
 

@@ -15,7 +15,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Makes committed slots durable on a background thread, because commits do not fsync. A slot is durable once SQLite's
@@ -29,7 +28,7 @@ import org.slf4j.Logger;
  * success.
  */
 public final class Checkpoints {
-    private static final Logger LOG = OneLineLog.of(Checkpoints.class);
+    private static final OneLineLog LOG = OneLineLog.of(Checkpoints.class);
     public static final long INTERVAL_NANOS = 1_000_000_000L;
     // The apply thread postpones truncating the WAL if at least this many pages remain to be copied.
     private static final long PAGES_LEFT = 1 << 10;

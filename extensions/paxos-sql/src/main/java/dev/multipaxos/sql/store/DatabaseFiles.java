@@ -4,6 +4,7 @@ import dev.multipaxos.sql.sqlite.Connections;
 import dev.multipaxos.sql.text.SqlText;
 import dev.multipaxos.util.Directories;
 import dev.multipaxos.util.DirectoryLock;
+import dev.multipaxos.util.FileChanges;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
@@ -25,7 +26,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Tracks which file in a directory is the database. Another member's snapshot, or a rebuilt database, is a file with a
@@ -34,7 +34,7 @@ import org.slf4j.Logger;
  * it is complete and synced.
  */
 public final class DatabaseFiles {
-    private static final Logger LOG = OneLineLog.of(DatabaseFiles.class);
+    private static final OneLineLog LOG = OneLineLog.of(DatabaseFiles.class);
     private static final String CURRENT = "CURRENT";
     private static final String NEXT = CURRENT + ".next";
     private static final String PREFIX = "db-";
@@ -264,7 +264,7 @@ public final class DatabaseFiles {
     /** Syncs a file from {@link #next}, which must be complete and closed, and returns its final name. */
     public Path finish(Path unfinished) throws IOException {
         sync(unfinished);
-        return Files.move(
+        return FileChanges.move(
                 unfinished,
                 directory.resolve(String.valueOf(unfinished.getFileName()).replace(UNFINISHED, "")));
     }
@@ -291,7 +291,7 @@ public final class DatabaseFiles {
 
     private static void delete(Path file) {
         try {
-            Files.deleteIfExists(file);
+            FileChanges.deleteOnce(file);
         } catch (IOException e) {
             LOG.debug("cannot delete {}; it will be deleted at the next start", file, e);
         }
@@ -308,7 +308,7 @@ public final class DatabaseFiles {
         sync(directory);
         crashPoints.reached("the new file is forced");
         Path next = directory.resolve(NEXT);
-        Files.deleteIfExists(next);
+        FileChanges.deleteIfExists(next);
         Files.writeString(create(next), file.getFileName() + "\n");
         sync(next);
         crashPoints.reached("the new name is forced");
@@ -317,7 +317,7 @@ public final class DatabaseFiles {
     /** Makes the prepared file the current database. After a failure, either file may be current at the next start. */
     public void commit() throws IOException {
         isSwitching = true;
-        Files.move(directory.resolve(NEXT), directory.resolve(CURRENT), StandardCopyOption.ATOMIC_MOVE);
+        FileChanges.move(directory.resolve(NEXT), directory.resolve(CURRENT), StandardCopyOption.ATOMIC_MOVE);
         crashPoints.reached("the new file counts");
         sync(directory);
     }
@@ -353,7 +353,7 @@ public final class DatabaseFiles {
                 String other = String.valueOf(file.getFileName());
                 if (!(other.equals(name) || other.startsWith(name + "-"))) {
                     try {
-                        Files.deleteIfExists(file);
+                        FileChanges.deleteOnce(file);
                     } catch (IOException e) {
                         LOG.debug("{} is still in use", file, e);
                     }

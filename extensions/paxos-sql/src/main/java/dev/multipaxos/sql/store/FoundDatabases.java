@@ -16,7 +16,6 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * The database files that a start has found, compared by their last slots. Neither {@code CURRENT} nor a file's number
@@ -27,7 +26,7 @@ import org.slf4j.Logger;
  *     nor is one of another data directory
  */
 record FoundDatabases(@Nullable Path newest, List<Path> obsolete) {
-    private static final Logger LOG = OneLineLog.of(FoundDatabases.class);
+    private static final OneLineLog LOG = OneLineLog.of(FoundDatabases.class);
 
     // SQLite's file header has this version at this offset once the database is in WAL mode.
     private static final int VERSION_OFFSET = 18;

@@ -20,7 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
@@ -37,7 +36,7 @@ public final class Readers {
      */
     public static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-    private static final Logger LOG = OneLineLog.of(Readers.class);
+    private static final OneLineLog LOG = OneLineLog.of(Readers.class);
     private static final int KEPT = 8;
 
     /** A connection that is borrowed from the pool. It sees one snapshot of the database until it is closed. */
@@ -71,8 +70,23 @@ public final class Readers {
      * if the reader begins only after the caller has given up.
      */
     public static final class Opening implements AutoCloseable {
+        private final boolean mayRefuse;
         private @Nullable Reader reader;
         private boolean closed;
+
+        /** Creates a request for a reader that its caller may keep open. */
+        public Opening() {
+            this(true);
+        }
+
+        /**
+         * Creates a request.
+         *
+         * @param mayRefuse false if the reader ends with its first page, or else reserves a result set
+         */
+        public Opening(boolean mayRefuse) {
+            this.mayRefuse = mayRefuse;
+        }
 
         /**
          * Begins the reader. If the leader's read lease expires during this call, the node repeats the call. The
@@ -86,7 +100,7 @@ public final class Readers {
             }
             Reader started;
             try {
-                started = readers.begin(true);
+                started = readers.begin(mayRefuse);
             } catch (SQLException e) {
                 String hint = Connections.isNotOpened(e)
                         ? ". The member may have reached its limit on open files (ulimit -n), of which each open read"
@@ -231,7 +245,7 @@ public final class Readers {
         }
         boolean usable = isUsable(reader);
         synchronized (this) {
-            if (usable && !closed && reader.of.equals(file) && idle.size() < KEPT) {
+            if (usable && !closed && reader.of.equals(file) && idle.size() < KEPT && !memory.isExceeded()) {
                 idle.push(reader);
                 return;
             }

@@ -18,14 +18,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
-import org.slf4j.Logger;
 
 /**
  * Copies a SQLite file into an empty cluster. The import is one transaction that is recorded as a migration, so it
  * happens once, however many members attempt it.
  */
 public final class Importer implements CopyTarget {
-    private static final Logger LOG = OneLineLog.of(Importer.class);
+    private static final OneLineLog LOG = OneLineLog.of(Importer.class);
     private static final Duration RETRY_DELAY = Duration.ofMillis(200);
     private static final Migrate MIGRATION = Migrate.newBuilder()
             .setId(ParsedStatement.RESERVED + "import")

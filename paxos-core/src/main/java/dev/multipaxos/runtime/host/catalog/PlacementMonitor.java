@@ -2,7 +2,6 @@ package dev.multipaxos.runtime.host.catalog;
 
 import dev.multipaxos.util.OneLineLog;
 import java.util.List;
-import org.slf4j.Logger;
 
 /**
  * Checks whether the groups have enough replicas and are spread over the zones ({@link PlacementSurvey}). The check is
@@ -11,7 +10,7 @@ import org.slf4j.Logger;
  */
 public final class PlacementMonitor {
 
-    private static final Logger LOG = OneLineLog.of(PlacementMonitor.class);
+    private static final OneLineLog LOG = OneLineLog.of(PlacementMonitor.class);
     private static final long INTERVAL_NANOS = 1_000_000_000;
 
     /** A problem is logged if it lasts this long. Shorter ones are normal while hosts join or groups move. */

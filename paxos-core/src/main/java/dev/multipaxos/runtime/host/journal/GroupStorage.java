@@ -21,7 +21,6 @@ import dev.multipaxos.wire.stored.StateRecord;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * One group's part of a {@link SharedJournal}. The group's node uses this part as its {@link DurableStorage}. Some of
@@ -56,7 +55,7 @@ public final class GroupStorage implements DurableStorage {
 
     static final int READ_BYTES = 1 << 20;
 
-    private static final Logger LOG = OneLineLog.of(GroupStorage.class);
+    private static final OneLineLog LOG = OneLineLog.of(GroupStorage.class);
 
     private final SharedJournal journal;
     private final int number;

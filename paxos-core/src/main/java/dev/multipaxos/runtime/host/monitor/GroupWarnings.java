@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.host.monitor;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.NodeLog.Warning;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.PeerText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -98,8 +99,8 @@ public final class GroupWarnings {
     }
 
     private static String kind(Warning warning) {
-        String kind = warning.log().getName() + " "
-                + NUMBERS.matcher(warning.pattern()).replaceAll("#");
+        String kind =
+                warning.logger() + " " + NUMBERS.matcher(warning.pattern()).replaceAll("#");
         Throwable root = rootCause(warning.cause());
         if (root == null) {
             return kind;
@@ -150,7 +151,7 @@ public final class GroupWarnings {
     }
 
     private static void log(Warning summary) {
-        summary.log().atLevel(summary.level()).log(summary.message());
+        OneLineLog.of(summary.logger()).log(summary.level(), summary.message());
     }
 
     private synchronized List<Warning> summarize(boolean closes) {
@@ -160,7 +161,7 @@ public final class GroupWarnings {
         kinds.forEach((key, repeats) -> {
             Warning last = repeats.last;
             if (last != null && (closes || repeats.isDue(nowNanos))) {
-                summaries.add(new Warning(last.log(), last.level(), "", summary(key, repeats, last), null));
+                summaries.add(new Warning(last.logger(), last.level(), "", summary(key, repeats, last), null));
                 repeats.last = null;
                 repeats.count = 0;
                 repeats.groups.clear();

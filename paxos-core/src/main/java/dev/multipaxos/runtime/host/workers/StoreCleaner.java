@@ -4,6 +4,7 @@ import dev.multipaxos.GroupType;
 import dev.multipaxos.StoreFactory;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.util.OneLineLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -11,12 +12,11 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import org.slf4j.Logger;
 import org.slf4j.event.Level;
 
 /** Deletes the stores of groups that have left the host, for the types that have a {@link StoreFactory}. */
 public final class StoreCleaner implements PooledGroup {
-    private static final Logger LOG = NodeLog.of(StoreCleaner.class);
+    private static final OneLineLog LOG = NodeLog.of(StoreCleaner.class);
 
     private final WorkerPool pool;
     private final List<StoreFactory<?>> factories = new ArrayList<>();

@@ -7,17 +7,17 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.util.OneLineLog;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 class GroupWarningsTest implements TimeSource {
 
-    private final Logger log = NodeLog.of(GroupWarningsTest.class);
+    private final OneLineLog log = NodeLog.of(GroupWarningsTest.class);
     private final ch.qos.logback.classic.Logger backend =
             (ch.qos.logback.classic.Logger) LoggerFactory.getLogger(GroupWarningsTest.class);
     private final ListAppender<ILoggingEvent> lines = new ListAppender<>();

@@ -7,7 +7,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Passes each call to one of a client's two runtimes. The {@link PriorityCalls} have a runtime with connections of its
@@ -20,7 +19,7 @@ import org.slf4j.Logger;
  * <p>Owned by one event loop. While the loop runs callbacks, {@link Callbacks} lets other threads add and fail calls.
  */
 public final class CallRouter {
-    private static final Logger LOG = OneLineLog.of(CallRouter.class);
+    private static final OneLineLog LOG = OneLineLog.of(CallRouter.class);
     private static final long SHARING_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final Connector connector;

@@ -16,7 +16,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Completes the futures of a client's calls, and thereby runs the application's callbacks. The event loop completes the
@@ -26,7 +25,7 @@ import org.slf4j.Logger;
  * ({@code docs/decisions/0031}). The watchdog is a periodic task that exists only while callbacks run.
  */
 public final class Callbacks {
-    private static final Logger LOG = OneLineLog.of(Callbacks.class);
+    private static final OneLineLog LOG = OneLineLog.of(Callbacks.class);
 
     /** Runs a watchdog's next check. All clients of a process share its thread, which runs no callback of theirs. */
     static final Executor WATCHDOG = Delays.executor(20, TimeUnit.MILLISECONDS, Runnable::run);

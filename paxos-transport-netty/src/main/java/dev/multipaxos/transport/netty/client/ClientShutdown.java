@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Waits for the threads of a closed client. The wait is bounded while a thread runs application code. This class does
@@ -14,7 +13,7 @@ import org.slf4j.Logger;
  * closes the client, because {@code exit} waits for the hook.
  */
 final class ClientShutdown {
-    private static final Logger LOG = OneLineLog.of(ClientShutdown.class);
+    private static final OneLineLog LOG = OneLineLog.of(ClientShutdown.class);
 
     private static final long POLL_MILLIS = 50;
 

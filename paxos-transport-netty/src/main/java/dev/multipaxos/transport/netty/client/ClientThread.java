@@ -19,7 +19,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
-import org.slf4j.Logger;
 import org.slf4j.event.Level;
 
 /**
@@ -27,7 +26,7 @@ import org.slf4j.event.Level;
  */
 public final class ClientThread {
 
-    private static final Logger LOG = OneLineLog.of("dev.multipaxos.transport.netty.PaxosClient");
+    private static final OneLineLog LOG = OneLineLog.of("dev.multipaxos.transport.netty.PaxosClient");
     private static final long SESSION_CLOSE_MILLIS_MAX = 500;
     private static final long POLL_MILLIS = 50;
     private static final int PRIORITY_CALLS_MAX = 1_024;

@@ -13,7 +13,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * A client's watch, implemented as a series of long-polling queries. The member responds to each query when the result
@@ -24,7 +23,7 @@ import org.slf4j.Logger;
  */
 public final class ClientWatch<R> implements Watch {
 
-    private static final Logger LOG = OneLineLog.of(ClientWatch.class);
+    private static final OneLineLog LOG = OneLineLog.of(ClientWatch.class);
     private static final long PAUSE_MILLIS = 500;
     private static final long PAUSE_MILLIS_MAX = 32_000;
 

@@ -10,7 +10,6 @@ import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;
 import java.util.function.Predicate;
-import org.slf4j.Logger;
 
 /**
  * A connection that a {@link ServerLink} has left, and that stays open because it has a {@link ConnectionPin}. It
@@ -18,7 +17,7 @@ import org.slf4j.Logger;
  * query that it cannot complete goes to the leader like any other. Owned by one event loop.
  */
 final class ParkedConnection implements ServerConnection.Listener, Route {
-    private static final Logger LOG = OneLineLog.of(ParkedConnection.class);
+    private static final OneLineLog LOG = OneLineLog.of(ParkedConnection.class);
 
     /** The wait for a response, in retry intervals. It is long, because no other member has the query's state. */
     private static final int TIMEOUT_INTERVALS = 4;

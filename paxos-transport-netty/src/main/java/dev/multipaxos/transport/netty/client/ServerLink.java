@@ -30,7 +30,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 import org.slf4j.event.Level;
 
 /**
@@ -79,7 +78,7 @@ public class ServerLink implements ServerConnection.Listener, ConnectionUser, Ro
         void choose(Servers servers, Consumer<Target> chosen);
     }
 
-    private static final Logger LOG = OneLineLog.of(ServerLink.class);
+    private static final OneLineLog LOG = OneLineLog.of(ServerLink.class);
     private static final int ERRORS_LOGGED_MAX = 16;
     /** The minimum pause. An immediate retry on the same member would get the same response. */
     private static final long PAUSE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(5);
@@ -530,8 +529,7 @@ public class ServerLink implements ServerConnection.Listener, ConnectionUser, Ro
             if (errorsLogged.size() < ERRORS_LOGGED_MAX) {
                 errorsLogged.add(alike);
             }
-            LOG.atLevel(code == ErrorCode.TRANSIENT ? Level.INFO : Level.WARN)
-                    .log("cannot use server {}: {}", address, what);
+            LOG.log(code == ErrorCode.TRANSIENT ? Level.INFO : Level.WARN, "cannot use server {}: {}", address, what);
         }
     }
 

@@ -1,7 +1,6 @@
 package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.util.OneLineLog;
-import org.slf4j.Logger;
 
 /**
  * Logs a warning when a client's watches get no responses. The warning is logged at most once a minute. A watch has no
@@ -9,7 +8,7 @@ import org.slf4j.Logger;
  * client's event loop.
  */
 final class StaleWatchWarning {
-    private static final Logger LOG = OneLineLog.of(StaleWatchWarning.class);
+    private static final OneLineLog LOG = OneLineLog.of(StaleWatchWarning.class);
     private static final long STALE_NANOS = 30_000_000_000L;
 
     private boolean hasWarned;

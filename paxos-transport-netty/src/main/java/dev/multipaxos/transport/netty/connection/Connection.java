@@ -34,7 +34,6 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * The base class of inbound and outbound connections. It manages a connection from the handshake until the connection
@@ -46,7 +45,7 @@ import org.slf4j.Logger;
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 public abstract class Connection extends ChannelInboundHandlerAdapter {
 
-    private static final Logger LOG = OneLineLog.of(Connection.class);
+    private static final OneLineLog LOG = OneLineLog.of(Connection.class);
     /** The number of ping intervals without inbound data after which the connection is closed. */
     private static final int SILENT_INTERVALS_MAX = 3;
 

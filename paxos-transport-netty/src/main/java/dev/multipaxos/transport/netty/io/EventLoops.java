@@ -41,14 +41,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import org.slf4j.Logger;
 import org.slf4j.event.Level;
 
 /** The I/O threads and their socket implementation: Linux's epoll if it is available, and otherwise Java NIO. */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 public final class EventLoops implements AutoCloseable {
 
-    private static final Logger LOG = OneLineLog.of(EventLoops.class);
+    private static final OneLineLog LOG = OneLineLog.of(EventLoops.class);
     private static final AtomicInteger THREADS = new AtomicInteger();
 
     /** The architectures for which {@code netty-transport-native-epoll} has a native library. */
@@ -78,9 +77,9 @@ public final class EventLoops implements AutoCloseable {
         String whyNio = usesHeap ? "native epoll needs more direct memory" : whyNotEpoll(nativeEpoll);
         boolean epoll = whyNio.isEmpty();
         if (epoll) {
-            LOG.atLevel(logLevel).log("sockets are served by {} thread(s) with native epoll", threads);
+            LOG.log(logLevel, "sockets are served by {} thread(s) with native epoll", threads);
         } else {
-            LOG.atLevel(logLevel).log("sockets are served by {} thread(s) with NIO: {}", threads, whyNio);
+            LOG.log(logLevel, "sockets are served by {} thread(s) with NIO: {}", threads, whyNio);
         }
         ThreadFactory factory = task -> {
             Thread thread = new FastThreadLocalThread(task, threadNames + "-" + THREADS.incrementAndGet());

@@ -7,7 +7,6 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.slf4j.Logger;
 
 /**
  * Allocates unpooled buffers until there is enough traffic to need a pool, and pooled buffers afterwards. In Netty 4.2,
@@ -17,7 +16,7 @@ import org.slf4j.Logger;
  */
 final class LazyPoolAllocator extends AbstractByteBufAllocator {
 
-    private static final Logger LOG = OneLineLog.of(LazyPoolAllocator.class);
+    private static final OneLineLog LOG = OneLineLog.of(LazyPoolAllocator.class);
 
     /** The number of buffers after which the pool is initialized. An idle member needs them within a few seconds. */
     static final int UNPOOLED_BUFFERS = 1_000;

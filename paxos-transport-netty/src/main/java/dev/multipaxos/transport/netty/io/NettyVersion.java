@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Checks the application's Netty: it should be version 4.1 or 4.2, no artifact should be missing, and all artifacts
@@ -15,7 +14,7 @@ import org.slf4j.Logger;
  */
 public final class NettyVersion {
 
-    private static final Logger LOG = OneLineLog.of(NettyVersion.class);
+    private static final OneLineLog LOG = OneLineLog.of(NettyVersion.class);
 
     private static final Version OLDEST = Version.parse("4.1.85.Final"); // the tests also run with this version
     private static final Version NEXT_LINE = Version.parse("4.2");

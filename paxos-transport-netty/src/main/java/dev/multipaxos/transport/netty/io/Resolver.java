@@ -16,7 +16,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Resolves host names. The system's lookup is a blocking call that takes many seconds if a name server is down. Each
@@ -31,7 +30,7 @@ public final class Resolver implements AutoCloseable {
         InetAddress[] addresses(String host) throws UnknownHostException;
     }
 
-    private static final Logger LOG = OneLineLog.of(Resolver.class);
+    private static final OneLineLog LOG = OneLineLog.of(Resolver.class);
 
     /** How long {@link #close} waits for all lookups together. This suffices unless a name server is slow. */
     private static final long CLOSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);

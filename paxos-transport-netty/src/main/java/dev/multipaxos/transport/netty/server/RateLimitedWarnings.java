@@ -1,11 +1,11 @@
 package dev.multipaxos.transport.netty.server;
 
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.PeerText;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
-import org.slf4j.Logger;
 
 /**
  * Rate-limits warnings about remote connections, so that a remote party with access to the port cannot fill the disk.
@@ -29,11 +29,11 @@ public final class RateLimitedWarnings {
         private String last = "";
     }
 
-    private final Logger log;
+    private final OneLineLog log;
     private final Map<String, SuppressedWarnings> kinds =
             new HashMap<>(); // the kinds that were logged within the last minute
 
-    public RateLimitedWarnings(Logger log) {
+    public RateLimitedWarnings(OneLineLog log) {
         this.log = log;
     }
 

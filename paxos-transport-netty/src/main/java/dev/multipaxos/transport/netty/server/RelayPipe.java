@@ -14,7 +14,6 @@ import io.netty.util.concurrent.ScheduledFuture;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
-import org.slf4j.Logger;
 
 /**
  * Copies the bytes of two channels to each other, without decoding them. A channel is read only while the other one
@@ -23,7 +22,7 @@ import org.slf4j.Logger;
  */
 @SuppressWarnings("FutureReturnValueIgnored") // A failed operation closes the channel, and the close is handled.
 final class RelayPipe {
-    private static final Logger LOG = OneLineLog.of(RelayPipe.class);
+    private static final OneLineLog LOG = OneLineLog.of(RelayPipe.class);
 
     /** The client's pings pass through the pipe, so a healthy pipe is never idle for this many ping intervals. */
     private static final int IDLE_INTERVALS_MAX = 4;

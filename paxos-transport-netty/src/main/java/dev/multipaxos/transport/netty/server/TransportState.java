@@ -15,7 +15,6 @@ import io.netty.channel.ChannelOption;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 import org.slf4j.event.Level;
 
 /**
@@ -26,7 +25,7 @@ import org.slf4j.event.Level;
  */
 public record TransportState(Channel listening, InboundConnections inboundConnections, PeerLink.Shared links) {
 
-    private static final Logger LOG = OneLineLog.of("dev.multipaxos.transport.netty.NettyTransport");
+    private static final OneLineLog LOG = OneLineLog.of("dev.multipaxos.transport.netty.NettyTransport");
 
     /**
      * Starts listening on an address. Connections wait in the backlog of the kernel until {@link #accept} is called.

@@ -21,7 +21,6 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * The certificates of a node or client. This class creates TLS handlers, extracts the identities from peer
@@ -32,7 +31,7 @@ import org.slf4j.Logger;
  */
 public final class Certificates implements AutoCloseable {
 
-    private static final Logger LOG = OneLineLog.of(Certificates.class);
+    private static final OneLineLog LOG = OneLineLog.of(Certificates.class);
 
     /** The maximum wait for the TLS close notification to be flushed to a peer that does not read it. */
     private static final long CLOSE_NOTIFY_MILLIS_MAX = 500;

@@ -1,12 +1,12 @@
 package dev.multipaxos.transport.netty.tls;
 
+import dev.multipaxos.util.OneLineLog;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
 
 /**
  * Warns once a day about certificates that have expired or will expire within 30 days. Used by one thread at a time.
@@ -16,10 +16,10 @@ final class ExpiryWarnings {
     private static final Duration AHEAD = Duration.ofDays(30);
     private static final Duration PAUSE = Duration.ofDays(1);
 
-    private final Logger log;
+    private final OneLineLog log;
     private Instant silentUntil = Instant.MIN;
 
-    ExpiryWarnings(Logger log) {
+    ExpiryWarnings(OneLineLog log) {
         this.log = log;
     }
 

@@ -14,7 +14,6 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import org.slf4j.Logger;
 
 /**
  * Runs the slow parts of TLS, so that they do not delay heartbeats. These parts are computing handshake signatures and
@@ -26,7 +25,7 @@ import org.slf4j.Logger;
  */
 public final class TlsThreads implements Executor, AutoCloseable {
 
-    private static final Logger LOG = OneLineLog.of(TlsThreads.class);
+    private static final OneLineLog LOG = OneLineLog.of(TlsThreads.class);
     public static final int COUNT = 2;
     private static final long CLOSE_SECONDS_MAX = 30;
 

@@ -15,13 +15,13 @@ import dev.multipaxos.transport.netty.io.MemoryNetwork;
 import dev.multipaxos.transport.netty.io.MemorySocket;
 import dev.multipaxos.transport.netty.io.Resolver;
 import dev.multipaxos.transport.netty.io.WriteQueue;
+import dev.multipaxos.util.OneLineLog;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
 /** A real node or host with the transport's real connections, and without threads. */
 @SuppressWarnings("FutureReturnValueIgnored") // The exception of a failed task propagates to the test.
@@ -129,7 +129,7 @@ abstract class MemoryServer extends MemoryProcess implements Transport, TimeSour
     public int start(String bind, int frameBytesMax, Receiver receiver) {
         this.frameBytesMax = frameBytesMax;
         NettyOptions options = NettyOptions.defaults();
-        RateLimitedWarnings warnings = new RateLimitedWarnings(LoggerFactory.getLogger(MemoryServer.class));
+        RateLimitedWarnings warnings = new RateLimitedWarnings(OneLineLog.of(MemoryServer.class));
         shared = new PeerLink.Shared(options, network.loops, new Resolver("unused"), receiver, null);
         inbound = new InboundConnections(
                 options,

@@ -21,6 +21,7 @@ import dev.multipaxos.transport.netty.io.MemoryNetwork;
 import dev.multipaxos.transport.netty.io.MemorySocket;
 import dev.multipaxos.transport.netty.io.Resolver;
 import dev.multipaxos.transport.netty.io.WriteQueue;
+import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.RefusalTexts;
 import io.netty.buffer.AbstractByteBufAllocator;
 import io.netty.buffer.ByteBuf;
@@ -35,7 +36,6 @@ import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
-import org.slf4j.helpers.NOPLogger;
 
 /**
  * Tests that the retry delays, write queues and connection limits of a member stay correct through hundreds of
@@ -327,7 +327,13 @@ class PeerReconnectTest implements Transport.Receiver {
     void the_accepting_side_waits_for_three_default_ping_intervals_even_if_its_own_is_shorter() {
         NettyOptions options = OPTIONS.withPingInterval(ofSeconds(1));
         accept(new InboundConnections(
-                        options, this, 16 << 10, new RateLimitedWarnings(NOPLogger.NOP_LOGGER), null, null, node -> {}))
+                        options,
+                        this,
+                        16 << 10,
+                        new RateLimitedWarnings(OneLineLog.of(PeerReconnectTest.class)),
+                        null,
+                        null,
+                        node -> {}))
                 .deliver(Frame.HELLO, CLIENT, Bytes.EMPTY);
 
         loop.runFor(ofSeconds(15));
@@ -365,7 +371,13 @@ class PeerReconnectTest implements Transport.Receiver {
     void inbound_connection_limits_stay_exact_after_hundreds_of_connections_have_closed() {
         NettyOptions options = OPTIONS.withClientConnectionsMax(3);
         InboundConnections inboundConnections = new InboundConnections(
-                options, this, 16 << 10, new RateLimitedWarnings(NOPLogger.NOP_LOGGER), null, null, node -> {});
+                options,
+                this,
+                16 << 10,
+                new RateLimitedWarnings(OneLineLog.of(PeerReconnectTest.class)),
+                null,
+                null,
+                node -> {});
 
         for (int round = 0; round < RECONNECTS; round++) {
             accept(inboundConnections); // This connection never sends a handshake.

@@ -2,66 +2,41 @@ package dev.multipaxos.transport.netty.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import org.junit.jupiter.api.BeforeEach;
+import org.slf4j.LoggerFactory;
+import dev.multipaxos.util.OneLineLog;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.slf4j.Marker;
-import org.slf4j.event.Level;
-import org.slf4j.helpers.LegacyAbstractLogger;
-import org.slf4j.helpers.MessageFormatter;
 
 class RateLimitedWarningsTest {
 
-    private static final class Lines extends LegacyAbstractLogger {
-        private static final long serialVersionUID = 1;
+    private final Logger backend = (Logger) LoggerFactory.getLogger(RateLimitedWarningsTest.class);
+    private final ListAppender<ILoggingEvent> events = new ListAppender<>();
+    private final RateLimitedWarnings rateLimitedWarnings =
+            new RateLimitedWarnings(OneLineLog.of(RateLimitedWarningsTest.class));
+    private List<Runnable> later = new ArrayList<>();
 
-        private final transient List<String> lines = new ArrayList<>();
-
-        @Override
-        protected @Nullable String getFullyQualifiedCallerName() {
-            return null;
-        }
-
-        @Override
-        protected void handleNormalizedLoggingCall(
-                Level level,
-                @Nullable Marker marker,
-                String message,
-                Object @Nullable [] arguments,
-                @Nullable Throwable thrown) {
-            lines.add(MessageFormatter.basicArrayFormat(message, arguments));
-        }
-
-        @Override
-        public boolean isTraceEnabled() {
-            return false;
-        }
-
-        @Override
-        public boolean isDebugEnabled() {
-            return false;
-        }
-
-        @Override
-        public boolean isInfoEnabled() {
-            return true;
-        }
-
-        @Override
-        public boolean isWarnEnabled() {
-            return true;
-        }
-
-        @Override
-        public boolean isErrorEnabled() {
-            return true;
-        }
+    @BeforeEach
+    void listen() {
+        events.start();
+        backend.setLevel(Level.INFO);
+        backend.addAppender(events);
     }
 
-    private final Lines log = new Lines();
-    private final RateLimitedWarnings rateLimitedWarnings = new RateLimitedWarnings(log);
-    private List<Runnable> later = new ArrayList<>();
+    @AfterEach
+    void leave() {
+        backend.detachAppender(events);
+    }
+
+    private List<String> lines() {
+        return events.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
+    }
 
     private void inAMinute(Runnable task) {
         later.add(task);
@@ -83,29 +58,29 @@ class RateLimitedWarningsTest {
         for (int port = 1; port <= 1_000; port++) {
             probe(port);
         }
-        assertThat(log.lines).containsExactly("10.0.0.9:1 announced a frame of 1 bytes");
+        assertThat(lines()).containsExactly("10.0.0.9:1 announced a frame of 1 bytes");
 
         aMinutePasses();
-        assertThat(log.lines)
+        assertThat(lines())
                 .hasSize(2)
                 .last()
                 .isEqualTo(
                         "suppressed 999 similar warnings in the last minute; the latest: 10.0.0.9:1000 announced a frame of 1000 bytes");
 
         probe(2_000);
-        assertThat(log.lines).hasSize(2);
+        assertThat(lines()).hasSize(2);
         aMinutePasses();
-        assertThat(log.lines)
+        assertThat(lines())
                 .hasSize(3)
                 .last()
                 .asString()
                 .contains("suppressed 1 similar warnings in the last minute; the latest");
 
         aMinutePasses();
-        assertThat(log.lines).as("after a quiet minute").hasSize(3);
+        assertThat(lines()).as("after a quiet minute").hasSize(3);
         assertThat(later).as("scheduled tasks").isEmpty();
         probe(3_000);
-        assertThat(log.lines).hasSize(4).last().isEqualTo("10.0.0.9:3000 announced a frame of 3000 bytes");
+        assertThat(lines()).hasSize(4).last().isEqualTo("10.0.0.9:3000 announced a frame of 3000 bytes");
     }
 
     @Test
@@ -119,7 +94,7 @@ class RateLimitedWarningsTest {
                         remote, "was refused", "node 1 refuses " + remote + ": removed", this::inAMinute);
             }
         }
-        assertThat(log.lines)
+        assertThat(lines())
                 .containsExactly(
                         "10.0.0.2:50001 was refused: node 1 refuses 10.0.0.2:50001: founded",
                         "10.0.0.2:50001 was refused: node 1 refuses 10.0.0.2:50001: removed",
@@ -132,9 +107,9 @@ class RateLimitedWarningsTest {
         for (int i = 0; i < 10_000; i++) {
             rateLimitedWarnings.refusal("10.0.0.9:7", "closed its connection", "reason " + i, this::inAMinute);
         }
-        assertThat(log.lines).hasSize(21);
+        assertThat(lines()).hasSize(21);
         aMinutePasses();
-        assertThat(log.lines)
+        assertThat(lines())
                 .hasSize(22)
                 .last()
                 .asString()

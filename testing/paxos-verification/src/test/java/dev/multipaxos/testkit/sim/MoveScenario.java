@@ -15,7 +15,7 @@ import java.util.SplittableRandom;
  */
 final class MoveScenario {
 
-    private static final String WENT_ON = "went on in another directory";
+    private static final String WROTE_ELSEWHERE = "wrote its data to another directory";
 
     /** What happens under the running member, and from which files it is started afterwards. */
     enum Move {
@@ -177,7 +177,8 @@ final class MoveScenario {
     private void startAndFollowAdvice() throws IOException {
         for (DamagedMember member : cluster.members) {
             member.start();
-            if (member.says(WENT_ON) && !member.directory.elsewhere.list().isEmpty()) {
+            if (member.says(WROTE_ELSEWHERE)
+                    && !member.directory.elsewhere.list().isEmpty()) {
                 cluster.note("use the other directory: " + member.report());
                 member.directory.swap();
                 member.start();

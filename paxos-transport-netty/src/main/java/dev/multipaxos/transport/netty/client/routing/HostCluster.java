@@ -21,7 +21,6 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * A client's connections, one to each host, and the groups that it calls through them. While no host is connected, a
@@ -29,7 +28,7 @@ import org.slf4j.Logger;
  * connection to that host. Owned by one event loop.
  */
 public final class HostCluster implements ClientRuntime.Cluster {
-    private static final Logger LOG = OneLineLog.of(HostCluster.class);
+    private static final OneLineLog LOG = OneLineLog.of(HostCluster.class);
 
     private final Connector connector;
     private final ClientRuntime runtime;

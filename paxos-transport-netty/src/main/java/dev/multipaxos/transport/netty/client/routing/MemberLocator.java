@@ -23,7 +23,6 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Finds the members of a standalone cluster by using the member list that the servers report. One connection follows
@@ -31,7 +30,7 @@ import org.slf4j.Logger;
  * one event loop.
  */
 public final class MemberLocator implements Locator, ClientRuntime.Cluster {
-    private static final Logger LOG = OneLineLog.of(MemberLocator.class);
+    private static final OneLineLog LOG = OneLineLog.of(MemberLocator.class);
 
     private final Connector connector;
     private final ClientRuntime runtime;
