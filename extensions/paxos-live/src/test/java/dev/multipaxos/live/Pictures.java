@@ -22,12 +22,10 @@ final class Pictures {
         Path directory = Path.of(args[0]);
         try (Scene scene = new Scene();
                 Browser browser = new Browser(program)) {
-            take(browser, scene, 1280, false, directory.resolve("live-page-wide.png"));
-            take(browser, scene, 390, false, directory.resolve("live-page-narrow.png"));
-            take(browser, scene, 1280, true, directory.resolve("live-page-dark.png"));
+            takeStuck(browser, scene, directory.resolve("live-page-wide.png"));
         }
         try (Browser browser = new Browser(program)) {
-            takeConditions(browser, directory);
+            takeHealthy(browser, directory.resolve("live-page-healthy.png"));
         }
         try (HostScene scene = new HostScene(1_000, "customer-acme");
                 Browser browser = new Browser(program)) {
@@ -35,8 +33,8 @@ final class Pictures {
         }
     }
 
-    private static void take(Browser browser, Scene scene, int width, boolean dark, Path file) throws IOException {
-        Browser.Tab tab = browser.open(scene.page.address(), width, dark);
+    private static void takeStuck(Browser browser, Scene scene, Path file) throws IOException {
+        Browser.Tab tab = browser.open(scene.page.address(), 1280, false);
         Cluster.await(
                 Browser.TIMEOUT,
                 () -> tab.value("document.querySelectorAll('.member .ACCEPTED').length > 0")
@@ -45,36 +43,19 @@ final class Pictures {
         System.out.println(file);
     }
 
-    private static void takeConditions(Browser browser, Path directory) throws IOException {
+    private static void takeHealthy(Browser browser, Path file) throws IOException {
         try (LifeScene scene = new LifeScene("orders")) {
-            scene.start(2);
-            Browser.Tab tab = browser.open(scene.address(), 1280, false);
-            tab.await("at('log').textContent.split('refused').length === 3"); // Both nodes have tried node 3.
-            takeCondition(tab, "waiting", directory);
             scene.startAll();
+            Browser.Tab tab = browser.open(scene.address(), 1280, false);
             for (long i = 0; i < 30; i++) {
                 scene.node(1).propose(i).join();
             }
             tab.await("document.querySelectorAll('.member .CLEARED').length > 50");
-            takeCondition(tab, "healthy", directory);
-            scene.crash(3);
-            for (long i = 0; i < 8; i++) {
-                scene.node(1).propose(i).join();
-            }
-            tab.await("document.querySelectorAll('.member .CHOSEN').length >= 16");
-            takeCondition(tab, "degraded", directory);
-            scene.node(2).close();
-            scene.node(1).close();
-            takeCondition(tab, "stopped", directory);
+            tab.await("at('headline').textContent.includes(': healthy')");
+            tab.value("document.head.append(element('style', '', '#events, #history {display: none}'))");
+            Files.write(file, tab.picture());
+            System.out.println(file);
         }
-    }
-
-    private static void takeCondition(Browser.Tab tab, String condition, Path directory) throws IOException {
-        tab.await("at('headline').textContent.includes(': " + condition + "')");
-        tab.value("document.head.append(element('style', '', '#events, #history {display: none}'))");
-        Path file = directory.resolve("live-page-" + condition + ".png");
-        Files.write(file, tab.picture());
-        System.out.println(file);
     }
 
     private static void takeHosts(Browser browser, HostScene scene, Path file) throws IOException {
