@@ -15,6 +15,9 @@ JAVADOC = ROOT / "target/reports/apidocs"
 API = "api/index.html"
 CONTENTS = "docs/README.md"
 LINK = re.compile(r"(?:\]\(|src=\")(?![a-z]+:|#)([^)#\"\s]+)")
+STYLESHEET = "docs/site/site.css"
+CELL = re.compile(r"<t[dh][ >].*?</t[dh]>", re.DOTALL)
+CODE = re.compile(r"(?<=<code>)[^<]+(?=</code>)")
 CITATION = re.compile(r"<code>(docs/[\w/-]+\.md)</code>")
 
 # The build is strict, so a warning fails it.
@@ -62,6 +65,7 @@ def on_config(config: MkDocsConfig) -> None:
 def on_files(files: Files, config: MkDocsConfig) -> None:
     """Adds everything that the README leads to. A linked source file or directory becomes a page."""
     files.append(File.generated(config, API, abs_src_path=str(JAVADOC / "index.html")))
+    files.append(File.generated(config, STYLESHEET, abs_src_path=str(ROOT / STYLESHEET)))
     queue = ["README.md"]
     for path in queue:
         if not (ROOT / path).exists():
@@ -86,6 +90,15 @@ def on_page_markdown(text: str, page: Page, **_: object) -> str:
     if "```mermaid" in text:  # Otherwise the theme would load the script from another site.
         text += f'\n\n<script src="{up}mermaid.min.js"></script>\n'
     return text.replace("<!-- javadoc -->", f"**[Open the Javadoc]({up}{API})**")
+
+
+def on_page_content(html: str, **_: object) -> str:
+    """Lets code in a table wrap only at its spaces. CSS alone cannot stop a browser from wrapping after a hyphen."""
+
+    def mark_words(code: re.Match[str]) -> str:
+        return re.sub(r"\S+", r'<span class="name">\g<0></span>', code[0])
+
+    return CELL.sub(lambda cell: CODE.sub(mark_words, cell[0]), html)
 
 
 def on_post_build(config: MkDocsConfig) -> None:

@@ -8,7 +8,9 @@ use_directory_urls: false # keeps relative paths in raw HTML valid
 theme:
   name: material
   font: false # no requests to other sites
-  features: [navigation.tabs, navigation.footer, content.code.copy, search.highlight]
+  # toc.integrate moves a page's headings into the left sidebar, which leaves the right side to the tables.
+  features: [navigation.tabs, navigation.footer, toc.integrate, content.code.copy, search.highlight]
+extra_css: [docs/site/site.css] # hooks.py copies it
 plugins:
   - search:
       separator: '[\s\-,:!=\[\]()"`/.]+' # finds "replace" in members().replace(3, 4)
