@@ -18,8 +18,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -64,6 +67,10 @@ class ConfigurationPageTest {
             Map.entry("withMembers", "none"),
             Map.entry("withClients", "none"));
 
+    /** The name of a setting, then its units in parentheses and its keys on a second line, if it has any. */
+    private static final Pattern FIRST_CELL =
+            Pattern.compile("`(?<name>[\\w.]+)`(?: \\((?<units>.+)\\))?(?:<br>keys?: `.+`)?");
+
     private final Page page = Page.read(Page.ROOT.resolve("docs/guide/configuration.md"));
 
     static Stream<Class<?>> types() {
@@ -84,7 +91,17 @@ class ConfigurationPageTest {
     }
 
     private static String setting(List<String> row) {
-        return row.get(0).replace("`", "");
+        return firstCell(row).group("name");
+    }
+
+    private static String[] units(List<String> row) {
+        return Objects.requireNonNullElse(firstCell(row).group("units"), "").split(", ", -1);
+    }
+
+    private static Matcher firstCell(List<String> row) {
+        Matcher cell = FIRST_CELL.matcher(row.get(0));
+        assertThat(cell.matches()).as("%s matches %s", row.get(0), FIRST_CELL).isTrue();
+        return cell;
     }
 
     @ParameterizedTest
@@ -114,9 +131,9 @@ class ConfigurationPageTest {
         for (List<String> row : rows(type)) {
             String setting = setting(row);
             if (methods(type, false).contains(setting)) {
-                String expected = expected(type, setting, row.get(1).split(", ", -1));
-                if (!row.get(2).equals(expected)) {
-                    wrong.add(setting + ": the page has '" + row.get(2) + "', the code has '" + expected + "'");
+                String expected = expected(type, setting, units(row));
+                if (!row.get(1).equals(expected)) {
+                    wrong.add(setting + ": the page has '" + row.get(1) + "', the code has '" + expected + "'");
                 }
             }
         }
