@@ -25,9 +25,13 @@ class PagesTest {
     /** The maximum width of a line of prose. Wider lines are hard to read in a diff. */
     private static final int WIDTH_MAX = 120;
 
+    /** With more columns, a table has room for only a few words on each line of a cell. */
+    private static final int COLUMNS_MAX = 4;
+
     private static final Pattern MENTION = Pattern.compile("docs/([\\w/-]+\\.md)(?:}? §(\\d+))?");
 
     private static final Pattern FILE = Pattern.compile("\\*\\*\\[.*]\\((.+)\\)\\*\\*");
+    private static final Pattern DASHES = Pattern.compile("-+");
     private static final Pattern COMMAND = Pattern.compile("(?<![\\w/.-])bin/[a-z][\\w-]*");
 
     /**
@@ -240,6 +244,22 @@ class PagesTest {
             }
         }
         assertThat(wide).isEmpty();
+    }
+
+    @Test
+    void no_table_in_the_guide_exceeds_the_maximum_number_of_columns() {
+        List<String> wide = new ArrayList<>();
+        for (Page page : pages) {
+            for (Line line : page.prose()) {
+                boolean isBelowHeader = line.text().matches("[ :|-]+");
+                if (page.file().startsWith("docs/guide")
+                        && isBelowHeader
+                        && DASHES.matcher(line.text()).results().count() > COLUMNS_MAX) {
+                    wide.add(page.at(line.number()));
+                }
+            }
+        }
+        assertThat(wide).as("tables with more than %d columns", COLUMNS_MAX).isEmpty();
     }
 
     /** Some renderers would display a byte-order mark or a carriage return as text. */
