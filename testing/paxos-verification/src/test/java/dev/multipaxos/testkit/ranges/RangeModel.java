@@ -112,7 +112,7 @@ final class RangeModel implements World {
     private double loss;
     private KindCase slow = KindCase.KIND_NOT_SET;
 
-    private RangeModel(long seed) {
+    private RangeModel(long seed, boolean mustBatch) {
         random = new SplittableRandom(seed);
         delayNanos = DELAYS_NANOS[random.nextInt(DELAYS_NANOS.length)];
         boundMicros = random.nextInt(3) == 0 ? Math.min((delayNanos / 1_000) << random.nextInt(1, 8), 400_000) : 0;
@@ -125,7 +125,7 @@ final class RangeModel implements World {
         rangeHistoryChecker = new RangeHistoryChecker(this, boundMicros > 0 && jumpMicros == 0);
         hasStores = random.nextInt(4) == 0;
         hasFormat2 = random.nextInt(3) > 0;
-        network = random.nextInt(3) == 0 ? new BatchingGroups(new Network(), 1) : new Network();
+        network = random.nextInt(3) == 0 || mustBatch ? new BatchingGroups(new Network(), 1) : new Network();
     }
 
     /**
@@ -134,13 +134,25 @@ final class RangeModel implements World {
      * @return the checker that has recorded the history
      */
     static RangeHistoryChecker run(long seed) {
-        RangeModel model = new RangeModel(seed);
+        RangeModel model = new RangeModel(seed, false);
         try {
             model.run();
         } catch (AssertionError | RuntimeException e) {
             throw new AssertionError(e.getMessage() + " (seed " + seed + ")", e);
         }
         return model.rangeHistoryChecker;
+    }
+
+    /** {@return a model without clients, hosts and faults, whose commands are batched} */
+    static RangeModel batching(long seed) {
+        RangeModel model = new RangeModel(seed, true);
+        model.found();
+        return model;
+    }
+
+    /** {@return whether no command can still be executed} */
+    boolean isQuiet() {
+        return inFlight == 0 && unanswered == 0;
     }
 
     private void run() {
@@ -178,7 +190,7 @@ final class RangeModel implements World {
         await(
                 "no command is in flight",
                 deadline.multipliedBy(400),
-                () -> inFlight == 0 && unanswered == 0 && rangeScenario.haveClientsEnded());
+                () -> isQuiet() && rangeScenario.haveClientsEnded());
         rangeScenario.checkEnd(Duration.ofNanos(40 * tickNanos).plusSeconds(10).plus(deadline.multipliedBy(20)));
     }
 

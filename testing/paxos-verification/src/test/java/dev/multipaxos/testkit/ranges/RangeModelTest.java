@@ -2,7 +2,12 @@ package dev.multipaxos.testkit.ranges;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.proto.RangesProto.Response;
+import dev.multipaxos.ranges.wire.GroupNames;
+import dev.multipaxos.ranges.wire.Messages;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,6 +37,19 @@ class RangeModelTest {
                 commits,
                 Duration.ofNanos(System.nanoTime() - begunNanos).toSeconds());
         assertThat(commits).isGreaterThanOrEqualTo(SEEDS - 1);
+    }
+
+    @Test
+    void a_history_does_not_end_while_a_command_waits_for_its_batch() {
+        RangeModel model = RangeModel.batching(FIRST);
+        Request.Builder command = Request.newBuilder().setFormat(Messages.FORMAT_2).setForget(1);
+        CompletableFuture<Response> sent = model.propose(GroupNames.FIRST, command.build());
+        CompletableFuture<Response> waiting = model.propose(GroupNames.FIRST, command.build());
+
+        model.await("no command is in flight", Duration.ofMinutes(1), model::isQuiet);
+
+        assertThat(sent).isCompleted();
+        assertThat(waiting).isCompleted();
     }
 
     @Test
