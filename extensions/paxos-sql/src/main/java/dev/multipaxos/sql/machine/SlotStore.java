@@ -110,6 +110,8 @@ final class SlotStore implements Compactor.Store, AutoCloseable {
             try {
                 slot = LibraryTables.read(database.statements(), entries);
                 database.statements().run("BEGIN IMMEDIATE");
+                // SQLite opens a file without write permission as read-only, which only a write reveals.
+                database.statements().run("UPDATE paxos_state SET slot = slot WHERE 0");
                 WalFile.rewrite(file);
                 database.statements().run("ROLLBACK");
             } catch (SQLException | IOException | RuntimeException e) {

@@ -42,7 +42,8 @@ class RangeModelTest {
     @Test
     void a_history_does_not_end_while_a_command_waits_for_its_batch() {
         RangeModel model = RangeModel.batching(FIRST);
-        Request.Builder command = Request.newBuilder().setFormat(Messages.FORMAT_2).setForget(1);
+        Request.Builder command =
+                Request.newBuilder().setFormat(Messages.FORMAT_2).setForget(1);
         CompletableFuture<Response> sent = model.propose(GroupNames.FIRST, command.build());
         CompletableFuture<Response> waiting = model.propose(GroupNames.FIRST, command.build());
 
