@@ -324,7 +324,7 @@ class UpgradeIT {
                     String lane = "then" + store + 1;
                     awaitTrimmed(id, store, lane + " " + (Objects.requireNonNull(acknowledged.get(lane)) + 2) + ";");
                 }
-                if (Version.hasIntegrations(ofLagging.name()) || Version.hasIntegrations(ofOthers.name())) {
+                if (ofLagging.isEarlierWithIntegrations() || ofOthers.isEarlierWithIntegrations()) {
                     // The restart leaves no majority. In format 2, a SqlClient retries for only 10 s, whatever its
                     // deadline is, and a JVM may need longer to start.
                     cluster.replaceWithoutClients(id, ofOthers);

@@ -30,6 +30,7 @@ import javax.tools.ToolProvider;
 record Version(String name, List<Path> classPath) {
 
     static final Path EARLIER = Path.of("src/test/earlier");
+    private static final String TODAY = "today";
     private static final Path SOURCES = Path.of("src/test/java/dev/multipaxos/compatibility");
     private static final List<String> NODE_PROGRAMS = List.of("Lanes", "LanesMember", "LanesClient");
     private static final List<String> SERVICE_PROGRAMS = List.of(
@@ -93,6 +94,11 @@ record Version(String name, List<Path> classPath) {
         return Files.exists(jar(name, "rocksdb"));
     }
 
+    /** {@return whether this is an earlier version that {@linkplain #hasIntegrations has the integrations}} */
+    boolean isEarlierWithIntegrations() {
+        return !name.equals(TODAY) && hasIntegrations(name);
+    }
+
     /** {@return whether an earlier version supports the current feature level, so a cluster can roll back to it} */
     static boolean allowsRollback(String name) throws IOException {
         return earlier().indexOf(name) >= earlier().indexOf("21ce35a57");
@@ -118,7 +124,7 @@ record Version(String name, List<Path> classPath) {
 
     /** {@return the version that this build has compiled} */
     static Version today(Path programs) {
-        return with("today", library(), programs);
+        return with(TODAY, library(), programs);
     }
 
     private static Version with(String name, List<Path> library, Path programs) {
