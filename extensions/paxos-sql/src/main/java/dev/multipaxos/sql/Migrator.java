@@ -13,6 +13,7 @@ import dev.multipaxos.sql.session.Session;
 import dev.multipaxos.sql.sqlite.Cells;
 import dev.multipaxos.sql.sqlite.Prepared;
 import dev.multipaxos.sql.sqlite.SqlFailure;
+import dev.multipaxos.sql.store.Readers;
 import dev.multipaxos.sql.text.MigrationScript;
 import dev.multipaxos.sql.text.SqlText;
 import dev.multipaxos.util.OneLineLog;
@@ -90,7 +91,7 @@ final class Migrator {
     }
 
     private Applied applied(String id) {
-        return database.read(Consistency.LINEARIZABLE, connection -> {
+        return database.read(Consistency.LINEARIZABLE, new Readers.Opening(false), connection -> {
             try (Prepared query = new Prepared(
                     connection,
                     "SELECT (SELECT statements FROM paxos_migration WHERE id = ?), EXISTS(SELECT 1 FROM paxos_migration)")) {
@@ -129,9 +130,16 @@ final class Migrator {
 
     private static void checkSame(String id, List<String> scripts, Migrate stored) {
         ByteString before = stored.getDigest().isEmpty() // Format 1 stores the statements instead.
-                ? MigrationScript.digestOf(stored.getStatementsList())
+                ? MigrationScript.earlierDigestOf(stored.getStatementsList())
                 : stored.getDigest();
-        if (!before.equals(MigrationScript.digestOf(scripts))) {
+        if (before.equals(MigrationScript.digestOf(scripts))) {
+            return;
+        } else if (before.equals(MigrationScript.earlierDigestOf(scripts))) {
+            LOG.warn(
+                    "the migration '{}' was applied without the statements that follow its first comment that ends in"
+                            + " CR alone. Put those into a migration with a new id, and remove them from this one",
+                    id);
+        } else {
             throw new SqlException.Refused("the migration '" + id + "' was already applied with different statements: "
                     + SqlText.shown(String.join("; ", stored.getStatementsList()))
                     + ". Restore its original statements, and put the changes into a migration with a new id");

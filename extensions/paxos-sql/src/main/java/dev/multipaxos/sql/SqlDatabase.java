@@ -109,9 +109,12 @@ public final class SqlDatabase implements AutoCloseable {
      * @throws SqlException if the function throws a {@link SQLException}, which becomes the cause
      */
     public <T extends @Nullable Object> T read(Consistency consistency, SqlQuery<T> query) {
-        Objects.requireNonNull(query, "query");
+        return read(consistency, new Readers.Opening(), Objects.requireNonNull(query, "query"));
+    }
+
+    <T extends @Nullable Object> T read(Consistency consistency, Readers.Opening opening, SqlQuery<T> query) {
         machine.awaitAdmission();
-        try (Readers.Opening opening = new Readers.Opening()) {
+        try (opening) {
             Connection connection = Futures.await(machine.beginRead(consistency, opening, node::read))
                     .connection();
             try {

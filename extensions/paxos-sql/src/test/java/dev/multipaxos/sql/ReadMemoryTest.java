@@ -90,6 +90,7 @@ class ReadMemoryTest {
                 }
             });
         }
+        assertThat(cluster.leader().migrate("2", "CREATE TABLE u(n)")).isTrue();
         for (Route route : List.of(Route.LEADER, Route.REMOTE)) {
             try (Connection other = cluster.connect(route);
                     Statement insert = other.createStatement()) {

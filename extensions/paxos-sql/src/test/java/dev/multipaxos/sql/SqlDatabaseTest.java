@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Consistency;
+import dev.multipaxos.fixtures.Warnings;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -153,6 +154,22 @@ class SqlDatabaseTest {
         assertThat(trio.member(1).migrate("002", script.replace("\n", "\r\n"))).isFalse();
         assertThat(trio.member(1).migrate("002", "-- A stray\rreturn\n" + script))
                 .isFalse();
+    }
+
+    @Test
+    void a_migration_whose_end_an_earlier_version_took_for_a_comment_is_reported_and_stops_no_start() {
+        String applied = "CREATE TABLE note(text);";
+        trio.member(1).migrate("002", applied);
+
+        try (Warnings warnings = new Warnings()) {
+            assertThat(trio.member(1).migrate("002", applied + " -- Rows\r")).isFalse();
+            assertThat(warnings.has("'002'")).isFalse();
+
+            assertThat(trio.member(1).migrate("002", applied + " -- Rows\rINSERT INTO note VALUES(1)"))
+                    .isFalse();
+            assertThat(warnings.has("the migration '002' was applied without the statements"))
+                    .isTrue();
+        }
     }
 
     @Test

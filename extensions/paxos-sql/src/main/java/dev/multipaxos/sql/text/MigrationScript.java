@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * The scripts of a migration, prepared to run as one transaction. The scripts' own BEGIN and COMMIT statements are
@@ -71,8 +72,17 @@ public record MigrationScript(List<String> statements, boolean foreignKeysOff, B
 
     /** {@return the {@link #digest} of scripts, without checking their statements} */
     public static ByteString digestOf(List<String> scripts) {
+        return digestOf(scripts, SqlText::statementsOfFile);
+    }
+
+    /** {@return the digest of scripts in which only a line feed ends a comment, as earlier versions read them} */
+    public static ByteString earlierDigestOf(List<String> scripts) {
+        return digestOf(scripts, SqlText::statements);
+    }
+
+    private static ByteString digestOf(List<String> scripts, Function<String, List<SqlText>> split) {
         MessageDigest digest = Cells.sha256();
-        scripts.forEach(script -> SqlText.statementsOfFile(script).forEach(statement -> add(digest, statement)));
+        scripts.forEach(script -> split.apply(script).forEach(statement -> add(digest, statement)));
         return ByteString.copyFrom(digest.digest());
     }
 
