@@ -81,6 +81,8 @@ public final class ContinuousBackup {
                 }
                 copy.follow();
             }
+        } catch (ClusterProbe.OtherCluster e) {
+            throw new IOException(e.getMessage() + ". A restored or new cluster needs a new backup directory", e);
         } catch (IOException e) {
             if (!Thread.currentThread().isInterrupted()) { // An interrupt is the normal way to stop.
                 throw e;

@@ -59,7 +59,7 @@ public final class ClusterProbe {
     static final String NOT_REQUESTED = "the status was not requested";
 
     /** Thrown if all responses came from nodes that do not belong to the expected cluster. */
-    static final class OtherCluster extends IOException {
+    public static final class OtherCluster extends IOException {
         private static final long serialVersionUID = 1;
 
         OtherCluster(String message) {
@@ -245,7 +245,8 @@ public final class ClusterProbe {
             }
             if (descriptions.isEmpty()) {
                 if (!foreign.isEmpty()) {
-                    throw new OtherCluster(foreign + " belongs to a different cluster than " + expected);
+                    throw new OtherCluster(foreign + " belongs to a different cluster than "
+                            + (foreign.equals(expected) ? "before" : expected));
                 }
                 List<Unrouted> redirects = responses.values().stream()
                         .map(Response::redirect)

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.membership;
 
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.Batcher;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.journal.JournalQueue;
@@ -36,7 +37,10 @@ public final class FeatureLevelMonitor {
     private final TurnClock clock;
     private FeatureLevels levels = FeatureLevels.NONE; // the agreed levels that were last enforced
     private final FeatureLevels atStart;
-    private boolean hasHistory; // The first levels of an empty member are no upgrade.
+
+    // An empty member sees no upgrade in the cluster's first levels, nor in the slots that it has to catch up on.
+    private boolean hasHistory;
+    private long slotAtJoin = -1; // the last slot that was known to be chosen when it first had a leader
 
     /**
      * Creates the monitor.
@@ -57,9 +61,19 @@ public final class FeatureLevelMonitor {
      */
     public void poll() {
         FeatureLevels now = parts.levels().now();
-        if (now.equals(levels)) {
-            return;
+        if (!now.equals(levels)) {
+            enforce(now);
         }
+        if (!hasHistory) {
+            Replica replica = parts.driver().replica();
+            if (slotAtJoin < 0 && replica.leader() != 0) {
+                slotAtJoin = replica.knownUpTo();
+            }
+            hasHistory = levels.level() > atStart.level() && slotAtJoin >= 0 && replica.slotOut() > slotAtJoin;
+        }
+    }
+
+    private void enforce(FeatureLevels now) {
         FeatureLevels before = levels;
         levels = now;
         parts.handshake().require(now);
@@ -74,7 +88,6 @@ public final class FeatureLevelMonitor {
                 self,
                 now,
                 now.level());
-        hasHistory |= hasRisen;
         if (now.version() > before.version()) {
             parts.listener().versionChanged(now.version());
         }

@@ -7,6 +7,10 @@ public final class ProtocolBuffers {
     /** The generated classes refuse a version that is older than their generator, {@code protoc.version} in the POM. */
     private static final String OLDEST_VERSION = "4.28.3";
 
+    interface Trial {
+        void run() throws IOException;
+    }
+
     private ProtocolBuffers() {}
 
     /**
@@ -15,9 +19,14 @@ public final class ProtocolBuffers {
      * @throws IOException if the codecs do not work; the message states the required version
      */
     public static void check() throws IOException {
+        check(() ->
+                RecordCodec.decodeRuntimes(RecordCodec.CONFIRMED, RecordCodec.encode(new BootstrapConfirmedRecord(1))));
+    }
+
+    static void check(Trial trial) throws IOException {
         try {
-            RecordCodec.decodeRuntimes(RecordCodec.CONFIRMED, RecordCodec.encode(new BootstrapConfirmedRecord(1)));
-        } catch (LinkageError e) {
+            trial.run();
+        } catch (LinkageError | RuntimeException e) { // A mixture of two versions links, but then throws.
             Throwable why = e.getCause() == null ? e : e.getCause(); // The cause states the version that was found.
             throw new IOException(
                     "the library needs Protocol Buffers " + OLDEST_VERSION

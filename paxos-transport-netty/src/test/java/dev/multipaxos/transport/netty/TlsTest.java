@@ -23,6 +23,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -415,6 +416,19 @@ class TlsTest extends LeakChecked {
             assertThat(server.log("this side rejected")).isFalse();
             assertThat(server.log("it closed the connection during the TLS handshake"))
                     .isTrue();
+        }
+    }
+
+    @Test
+    void a_handshake_that_the_peer_has_abandoned_is_not_reported_as_rejected() throws Exception {
+        Certificates own =
+                Objects.requireNonNull(NettyTransport.tls(node(1), OPTIONS).loadCertificates());
+        try {
+            SSLException unsent =
+                    new SSLException("failure when writing TLS control frames", new ClosedChannelException());
+            assertThat(TlsDiagnostics.text(unsent, own.own())).startsWith("it closed the connection");
+        } finally {
+            own.close();
         }
     }
 

@@ -477,7 +477,8 @@ class BackupTest {
             try (PaxosNode<Long, Long> node = start(new Counter(), alone, new MemoryStorage())) {
                 add(node, 5);
                 assertThatThrownBy(() -> operator.follow(root, seed, Duration.ofDays(1), news -> {}))
-                        .hasMessageContaining("belongs to a different cluster than the backups in");
+                        .hasMessageContaining("belongs to a different cluster than the backups in")
+                        .hasMessageContaining("needs a new backup directory");
             }
         }
         assertThat(files(root, "log-")).isEmpty();

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import ch.qos.logback.classic.Level;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Limits;
+import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.MembershipChange;
 import dev.multipaxos.NodeListener;
@@ -226,6 +227,17 @@ class VersionsTest {
             awaitVersion(2);
 
             assertThat(levels.lines()).hasSize(3).allMatch(line -> line.contains("every member has version 2 of"));
+
+            try (PaxosNode<Bytes, Long> joiner = PaxosNode.builder(new Versions(), Codec.bytes(), Codec.int64())
+                    .join(new Member(4, "local:4"), "local:1")
+                    .storage(new MemoryStorage())
+                    .transport(network.transport(4))
+                    .version(2)
+                    .start()) {
+                assertThat(joiner.propose(COMMAND, Cluster.LONG).join()).isEqualTo(2);
+                serving.await("node 4 serves");
+            }
+            assertThat(levels.lines()).hasSize(3);
         }
     }
 

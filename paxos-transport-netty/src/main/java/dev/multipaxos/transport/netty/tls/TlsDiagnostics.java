@@ -41,7 +41,9 @@ public final class TlsDiagnostics {
                     + " migrates to TLS, its members need Tls.withPlainToo(true)";
         } else if (alert != null) {
             return "it rejected the TLS handshake: " + meaning(alert, own) + ". See its log for details";
-        } else if (isClosed(failure) || isUnencryptedAlert(failure)) {
+        } else if (isClosed(failure)
+                || failure.getCause() instanceof ClosedChannelException
+                || isUnencryptedAlert(failure)) {
             return "it closed the connection during the TLS handshake; it may not use TLS, or its log may"
                     + " give the reason";
         }
