@@ -552,11 +552,14 @@ public final class HostCalls {
                     + RETRY_HEARTBEATS * host.timing().heartbeat().toNanos();
             if (result.refusal().isEmpty()) {
                 return CompletableFuture.completedFuture(result.number());
-            } else if (!result.passing() || deadlineNanos - againNanos <= 0) {
+            } else if (!result.passing()) {
                 throw new PaxosException.NotExecuted(result.refusal());
             }
-            return await(() -> !hostsBefore.equals(List.copyOf(catalog.hosts())), againNanos)
-                    .thenCompose(ignored -> propose(command, deadlineNanos));
+            boolean isLast = deadlineNanos - againNanos <= 0;
+            return await(() -> !hostsBefore.equals(List.copyOf(catalog.hosts())), isLast ? deadlineNanos : againNanos)
+                    .thenCompose(hasChanged -> isLast && !hasChanged
+                            ? CompletableFuture.failedFuture(new PaxosException.NotExecuted(result.refusal()))
+                            : propose(command, deadlineNanos));
         });
     }
 

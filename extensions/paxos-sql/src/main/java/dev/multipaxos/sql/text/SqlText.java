@@ -174,8 +174,8 @@ public record SqlText(String text, List<Token> tokens) {
     }
 
     /**
-     * Splits a script whose lines may end in CR alone. SQLite ends a comment only at a line feed, and so would ignore the
-     * rest of such a script. A comment that no line feed follows therefore ends at the next CR.
+     * Splits a script whose lines may end in CR alone. SQLite ends a comment only at a line feed, and so would ignore
+     * the rest of such a script. A comment that no line feed follows therefore ends at the next CR.
      */
     public static List<SqlText> statementsOfFile(String script) {
         Scanner scanner = new Scanner(script);

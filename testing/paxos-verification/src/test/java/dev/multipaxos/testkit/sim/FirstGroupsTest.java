@@ -1,7 +1,10 @@
 package dev.multipaxos.testkit.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.multipaxos.PaxosException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
@@ -18,6 +21,47 @@ class FirstGroupsTest {
     @Tag("slow")
     void a_group_waits_for_a_witness_that_has_not_reported_its_role() {
         LongStream.rangeClosed(1, 60).forEach(FirstGroupsTest::createGroups);
+    }
+
+    /** A retry would come after four heartbeats, which is later than the deadline of the call. */
+    @Test
+    void a_group_waits_for_a_host_although_the_heartbeat_is_long() {
+        SteppedHosts world = withLongHeartbeat();
+        SteppedHost host = world.host(1);
+        SteppedHost joining = world.join();
+        world.await(
+                "the new host is a member",
+                world.elections(10),
+                () -> host.runtime()
+                        .catalogNode()
+                        .status()
+                        .membership()
+                        .members()
+                        .contains(joining.id));
+        assertThat(world.catalog().host(joining.id)).as("the new host's report").isNull();
+
+        world.awaitSuccess(host.calls().create(host.type(Ledger.Kind.SMALL), "first", 3));
+
+        assertThat(world.catalog().groups()).hasSize(1);
+    }
+
+    @Test
+    void a_group_is_refused_at_its_deadline_if_the_host_never_comes() {
+        SteppedHosts world = withLongHeartbeat();
+        SteppedHost host = world.host(1);
+
+        CompletableFuture<Integer> call = host.calls().create(host.type(Ledger.Kind.SMALL), "first", 3);
+        world.pass(world.timing.callDeadline().plusSeconds(1));
+
+        assertThatThrownBy(() -> call.getNow(0)).hasCauseInstanceOf(PaxosException.NotExecuted.class);
+    }
+
+    private static SteppedHosts withLongHeartbeat() {
+        SteppedHosts world = new SteppedHosts(1);
+        Duration heartbeat = world.timing.callDeadline().dividedBy(3);
+        world.timing = world.timing.withHeartbeat(heartbeat).withElectionTimeout(heartbeat.multipliedBy(4));
+        world.bootstrap(2);
+        return world;
     }
 
     private static void createGroups(long seed) {
