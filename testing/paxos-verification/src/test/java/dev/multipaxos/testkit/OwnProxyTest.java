@@ -20,9 +20,11 @@ import java.nio.file.Path;
 import java.util.function.ToLongFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Restarts a member behind a JDK proxy that the application has written, whose target the library cannot find. */
 @SuppressWarnings("deprecation") // Only session() depends on the class of the state machine.
+@Isolated("reads the log")
 class OwnProxyTest {
 
     private static final String WARNING = "a proxy that hides";

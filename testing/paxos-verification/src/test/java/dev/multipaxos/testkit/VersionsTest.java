@@ -43,12 +43,14 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Tests clusters whose members have different application versions or limits. Once all members support a higher version
  * or limit, the leader proposes a command that raises the cluster's <i>feature levels</i> to match.
  */
 @Timeout(120)
+@Isolated("reads the log")
 class VersionsTest {
 
     /**

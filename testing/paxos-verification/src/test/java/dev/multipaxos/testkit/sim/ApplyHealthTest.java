@@ -18,9 +18,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
 /** Tests that health tells a slow state machine from a hung one, and needs no help from the apply thread. */
+@Isolated("reads the log")
 class ApplyHealthTest {
     private static final int BYTES = 20;
     private static final Duration SAMPLE_AGE_MAX = Duration.ofMillis(500);
