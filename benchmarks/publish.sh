@@ -23,6 +23,7 @@ for part; do
 done
 [ "$(id -u)" = 0 ] || refuse "the network namespaces need the root user"
 command -v etcd > /dev/null || refuse "etcd is not on the PATH"
+case $(etcd --version) in *'etcd Version: 3.'[0-4].*) refuse "the etcd on the PATH is older than 3.5" ;; esac
 export JAVA_HOME_25="${JAVA_HOME_25:-$(ls -d /usr/lib/jvm/*-25* 2> /dev/null | head -n 1)}"
 [ -x "$JAVA_HOME_25/bin/java" ] || refuse "the AOT cache needs JDK 25: set JAVA_HOME_25"
 [ -z "$(git status --porcelain -- .. ':!../*.md' ':!published')" ] ||
@@ -60,30 +61,34 @@ run() {
 }
 
 rounds='--together --warmup=2 --rounds=5 --settle=0.2 --measure=1 --slices=100'
-starters='paxos@embedded paxos:cds=true@embedded paxos:aot=true,jdk=25@embedded jgroups@embedded'
+starters='paxos@embedded paxos:aot=true,jdk=25@embedded jgroups@embedded jraft@embedded ratis@embedded etcd'
 
 remote() {
-    run peers $rounds --steps=w512,w1 --idle=15 paxos paxos:control=true "paxos:jars=$previous" ideal jraft ratis etcd &&
-        run peers $rounds --steps=w512,w1 aeron:sync=1 # It polls while it is idle, which would disturb the others.
+    run peers $rounds --steps=w512,w512c16,w1 --idle=15 paxos paxos:control=true "paxos:jars=$previous" ideal \
+        jraft ratis etcd || return
+    # Aeron polls while it is idle, which would disturb the others.
+    run peers $rounds --steps=w512,w512c16,w1 aeron:sync=1
 }
 
 embedded() {
     run peers $rounds --steps=w512,w1 paxos:steps=w512+r64+w1@embedded ideal@embedded \
         ideal:log=inline,steps=w1@embedded ideal:log=none,steps=r64@embedded jgroups:steps=w512+r64+w1@embedded \
-        microraft:store=sqlite@allinone paxos:lease=true,steps=r64@embedded paxos:inline=60,steps=w512@embedded
+        microraft:store=sqlite@allinone paxos:lease=true,steps=r64@embedded paxos:inline=60,steps=w512@embedded \
+        paxos:tier=1@embedded jraft@embedded ratis@embedded
 }
 
 start() {
-    run peers --what=start --rounds=6 --measure=0 $starters etcd
+    run peers --what=start --rounds=6 --measure=0 $starters paxos:cds=true@embedded
 }
 
 minute() {
-    run peers --what=start --rounds=3 --measure=60 $starters
+    run peers --what=start --rounds=3 --measure=60 $starters paxos:tier=1@embedded
 }
 
 failures() {
     run peers --what=failover --rounds=3 --window=4.5 paxos &&
-        run peers --what=failover --rounds=3 --window=7 etcd:connect=any zookeeper:connect=any &&
+        run peers --what=failover --rounds=3 --window=7 jgroups@embedded jraft ratis etcd:connect=any \
+            zookeeper:connect=any &&
         run peers --what=recovery --rounds=1 --count=500000 paxos
 }
 
@@ -111,7 +116,7 @@ links() {
 }
 
 fleet() {
-    run peers fleet --clients=2000 && ! grep ' aborted=' "$results"
+    run peers fleet --clients=2000 --idle=0 --rounds=3 && run peers fleet --clients=0 && ! grep ' aborted=' "$results"
 }
 
 idle() {

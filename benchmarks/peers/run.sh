@@ -39,7 +39,7 @@ case "${1:-}" in
         exec ./run.sh --what=fleet --results=target/fleet.txt --rounds=1 "$@" $(or_default 'paxos etcd' "$@") ;;
     soak) # counts the elections during 30 minutes of load; other work may run meanwhile
         rm -f target/soak.txt
-        exec ./run.sh --results=target/soak.txt --rounds=1 --warmup=1 --warmlimit=0 --settle=0 --measure=1800 --steps=o10000 paxos ;;
+        exec ./run.sh --results=target/soak.txt --rounds=1 --warmup=1 --warmlimit=0 --settle=0 --measure=1800 --steps=o10000 paxos:inflight=16384 ;;
     report) set -- report ../.. ;;
 esac
 # Some systems listen on all addresses, so run them in a network namespace that has only a loopback interface.

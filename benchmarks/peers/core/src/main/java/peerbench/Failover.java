@@ -2,7 +2,9 @@ package peerbench;
 
 import static peerbench.Results.put;
 
+import java.io.IOException;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The {@code failover} measurement. It kills the leader's process under a light load and measures the time until writes
@@ -19,6 +21,11 @@ final class Failover extends Measurement {
             double freshMillis = cluster.startUntilFirstWrite(60);
             cluster.loader.ask("load w16 0 3", 60);
             Proc leader = cluster.leader(10);
+            if (variant.localLoad()) { // The load must outlive the leader.
+                int follower = (cluster.replicas.indexOf(leader) + 1) % cluster.replicas.size();
+                cluster.awaitServing(follower, 0, 60);
+                cluster.loader = cluster.replicas.get(follower);
+            }
             double seconds = settings.number("window", 20);
             cluster.loader.tell("probe " + seconds);
             Thread.sleep(3000);
@@ -27,6 +34,9 @@ final class Failover extends Measurement {
             Map<String, String> row = row(cluster, "failover", round);
             Map<String, String> answer = cluster.loader.answer(seconds + 60, "probe");
             row.putAll(answer);
+            if (Long.parseLong(answer.get("last")) - killed < TimeUnit.MILLISECONDS.toNanos(50)) {
+                throw new IOException("no write succeeded after the kill: raise --window");
+            }
             put(row, "ms", (Long.parseLong(answer.get("to")) - killed) / 1e6);
             put(row, "freshms", freshMillis);
             record(row);

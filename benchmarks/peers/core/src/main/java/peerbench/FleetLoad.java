@@ -39,14 +39,9 @@ final class FleetLoad {
     private IdleConnections idle;
     private volatile String lastFailure = "none";
 
-    @SuppressWarnings("ThreadPriorityCheck") // The JVM's flags map the priority to a nice value.
     FleetLoad(Peer peer, Env env) {
         this.peer = peer;
         this.env = env;
-        // These two threads must keep their schedule while thousands of the clients' threads are busy.
-        Thread.currentThread().setPriority(Thread.MAX_PRIORITY);
-        timer.prestartCoreThread();
-        Thread.currentThread().getThreadGroup().setMaxPriority(Thread.NORM_PRIORITY); // This limits only new threads.
     }
 
     /** Executes a command of the form {@code fleet NAME ARGUMENT...}. */

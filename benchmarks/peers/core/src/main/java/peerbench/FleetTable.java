@@ -7,6 +7,7 @@ import static peerbench.MarkdownTable.format;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 
 /** Formats the results of the {@link Fleet} measurement, with a column for each variant and a figure for each size. */
@@ -36,10 +37,14 @@ final class FleetTable {
         add(step, "members' CPU per client, ms per second", "%.2f", "cpums");
         add(step, "members' memory per client, KiB", "%.1f", "memorykib");
         add(step, "pause after `kill -9` of the leader, ms", "%,.0f", "pausems");
-        add(step, "until 99 % of the clients have a result again, ms", "%,.0f", "recoveredms");
+        addCells(step, "until 99 % of the clients have a result again, ms", "recoveredms", FleetTable::range);
         add(step, "the same, from each client's next write, ms", "%,.0f", "waitedms");
         add(step, "elections", "%.0f", "elections");
-        add(step, "failed calls", "%,.0f", "failed");
+        addCells(
+                step,
+                "failed calls, in all rounds together",
+                "failed",
+                values -> format("%,.0f", DoubleStream.of(values).sum()));
         add(step, "connections opened in the failover, per client", "%.1f", "accepted");
         add(step, "members' CPU for the failover, ms per client", "%.2f", "failovercpums");
     }
@@ -48,7 +53,7 @@ final class FleetTable {
         String step = Fleet.IDLE;
         add(step, "idle connections that the leader admits, of " + sizes(step), "%,.0f", "open");
         add(step, "the leader's memory per idle connection, KiB", "%.1f", "memorykib");
-        add(step, "a new client can still write", "served", served -> served == 1 ? "yes" : "no");
+        addCells(step, "a new client can still write", "served", served -> served[0] == 1 ? "yes" : "no");
     }
 
     private static List<String> values(Rounds rounds, String key) {
@@ -62,10 +67,25 @@ final class FleetTable {
     }
 
     private void add(String step, String title, String pattern, String key) {
-        add(step, title, key, value -> Double.isFinite(value) ? format(pattern, value) : "never");
+        addCells(step, title, key, sorted -> text(pattern, median(sorted)));
     }
 
-    private void add(String step, String title, String key, Function<Double, String> text) {
+    /** Returns the upper median, because a time that never ended cannot be interpolated. */
+    private static double median(double[] sorted) {
+        return sorted[sorted.length / 2];
+    }
+
+    private static String range(double[] sorted) {
+        String range = " (" + text("%,.0f", sorted[0]) + "–" + text("%,.0f", sorted[sorted.length - 1]) + ")";
+        return text("%,.0f", median(sorted)) + (sorted.length == 1 ? "" : range);
+    }
+
+    private static String text(String pattern, double value) {
+        return Double.isFinite(value) ? format(pattern, value) : "never";
+    }
+
+    /** Adds a row. The function gets the sorted figures of all rounds. */
+    private void addCells(String step, String title, String key, Function<double[], String> text) {
         Rounds ofStep = all.where("step", step);
         if (ofStep.rows().isEmpty()) {
             return;
@@ -77,14 +97,13 @@ final class FleetTable {
         table.add(Stream.concat(Stream.of(title), cells).toArray());
     }
 
-    /** Returns the upper median, because a time that never ended cannot be interpolated. */
-    private static String figure(Rounds rounds, String key, Function<Double, String> text) {
+    private static String figure(Rounds rounds, String key, Function<double[], String> text) {
         if (rounds.rows().isEmpty()) {
             return MISSING;
         }
         if (rounds.rows().stream().anyMatch(row -> !row.containsKey(key))) {
             return "failed";
         }
-        return text.apply(rounds.sorted(Rounds.key(key))[rounds.rows().size() / 2]);
+        return text.apply(rounds.sorted(Rounds.key(key)));
     }
 }

@@ -15,12 +15,15 @@ final class LogTables {
     static final String REMOTE = "paxos";
     static final String EMBEDDED = "paxos@embedded";
     static final String JGROUPS = "jgroups@embedded";
-    static final String MICRORAFT = "microraft:store=sqlite@allinone";
+    static final String RATIS = "ratis@embedded";
+    static final String JRAFT = "jraft@embedded";
+    static final String FIRST_TIER = "paxos:tier=1@embedded";
+    static final String MANY_CLIENTS = "w512c16";
+
+    private static final String MICRORAFT = "microraft:store=sqlite@allinone";
 
     /** Polls while it is idle, which would disturb the others. It therefore runs after them, and not in turn. */
     private static final String AERON = "aeron:sync=1";
-
-    static final List<String> REMOTE_PEERS = List.of(AERON, "jraft", "ratis", "etcd");
 
     private static final Figure RATE = key("ops");
     private static final Figure P50 = key("p50us");
@@ -41,10 +44,6 @@ final class LogTables {
         return CPU.applyAsDouble(row) - key(Job.JIT.key()).applyAsDouble(row);
     }
 
-    private Rounds rounds(String variant, String step) throws IOException {
-        return published.rounds(Variant.parse(variant).localLoad() ? "embedded" : "remote", variant, step);
-    }
-
     /** Returns the name of a variant without its topology. */
     static String title(String variant) {
         return Variant.title(variant.replaceFirst("@.*", ""));
@@ -57,15 +56,27 @@ final class LogTables {
                 "CPU seconds until warm",
                 "of which JIT compilation",
                 "writes/s when warm");
-        for (String variant :
-                List.of(REMOTE, CONTROL, "ideal", AERON, "jraft", "ratis", EMBEDDED, LESS_INLINING, IDEAL, JGROUPS)) {
-            Rounds rounds = rounds(variant, "warmup");
+        for (String variant : List.of(
+                REMOTE,
+                CONTROL,
+                "ideal",
+                AERON,
+                "jraft",
+                "ratis",
+                EMBEDDED,
+                LESS_INLINING,
+                FIRST_TIER,
+                IDEAL,
+                JGROUPS,
+                JRAFT,
+                RATIS)) {
+            Rounds rounds = published.warm(variant, "warmup");
             table.add(
                     Variant.title(variant),
                     format("%.0f", rounds.median("ms") / 1e3),
                     format("%.0f", rounds.median("cpuseconds")),
                     format("%.0f", rounds.median("jitseconds")),
-                    format("%,.0f", rounds(variant, "w512").median(RATE)));
+                    format("%,.0f", published.warm(variant, "w512").median(RATE)));
         }
         return table.lines();
     }
@@ -75,7 +86,7 @@ final class LogTables {
         for (String variant : List.of(REMOTE, CONTROL, "jraft", "ratis", "etcd")) {
             table.add(
                     Variant.title(variant),
-                    format("%.1f", rounds(variant, Idle.STEP).median(Cluster.CORE_PERCENT)));
+                    format("%.1f", published.warm(variant, Idle.STEP).median(Cluster.CORE_PERCENT)));
         }
         return table.lines();
     }
@@ -83,10 +94,44 @@ final class LogTables {
     List<String> ratios() throws IOException {
         MarkdownTable table = new MarkdownTable("measurement", "compared with", "ratio (95 % interval)");
         String[] remote = {CONTROL, "ideal", AERON, "jraft", "ratis", "etcd"};
-        compare(table, "writes/s, remote", "w512", RATE, REMOTE, remote);
-        compare(table, "writes/s, embedded", "w512", RATE, EMBEDDED, IDEAL, JGROUPS, MICRORAFT);
-        compare(table, "p50 of one write at a time, remote", "w1", P50, REMOTE, remote);
-        compare(table, "p50 of one write at a time, embedded", "w1", P50, EMBEDDED, IDEAL, INLINE, JGROUPS, MICRORAFT);
+        compare(table, "writes/s, 16 remote clients", MANY_CLIENTS, RATE, REMOTE, remote);
+        compare(table, "writes/s, one remote client", "w512", RATE, REMOTE, remote);
+        compare(
+                table,
+                "writes/s, embedded",
+                "w512",
+                RATE,
+                EMBEDDED,
+                FIRST_TIER,
+                IDEAL,
+                JGROUPS,
+                JRAFT,
+                RATIS,
+                MICRORAFT);
+        compare(
+                table,
+                "p50 of one write at a time, remote",
+                "w1",
+                P50,
+                REMOTE,
+                CONTROL,
+                "ideal",
+                "jraft",
+                "ratis",
+                "etcd");
+        compare(
+                table,
+                "p50 of one write at a time, embedded",
+                "w1",
+                P50,
+                EMBEDDED,
+                FIRST_TIER,
+                IDEAL,
+                INLINE,
+                JGROUPS,
+                JRAFT,
+                RATIS,
+                MICRORAFT);
         compare(table, "CPU for one write at a time, embedded", "w1", CPU, EMBEDDED, IDEAL, INLINE, JGROUPS);
         compare(table, "linearizable reads/s, embedded", "r64", RATE, EMBEDDED, "ideal:log=none@embedded");
         compare(table, "lease reads/s, embedded", "r64", RATE, "paxos:lease=true@embedded", JGROUPS);
@@ -95,22 +140,36 @@ final class LogTables {
 
     private void compare(MarkdownTable table, String title, String step, Figure figure, String own, String... others)
             throws IOException {
-        Rounds above = rounds(own, step + Slices.SUFFIX);
+        Rounds above = published.warm(own, step + Slices.SUFFIX);
         for (String other : others) {
-            Rounds below = rounds(other, step + Slices.SUFFIX);
+            Rounds below = published.warm(other, step + Slices.SUFFIX);
             table.add(other.equals(others[0]) ? title : "", title(other), ratio(above, below, figure));
         }
     }
 
     /** Aeron has a run of its own, so its slices cannot be paired with those of another system. */
     private static Ratio ratio(Rounds above, Rounds below, Figure figure) {
-        boolean isTime = figure.equals(P50);
         if (below.text("variant").equals(AERON)) {
-            double value =
-                    isTime ? above.median(figure) / below.median(figure) : above.mean(figure) / below.mean(figure);
-            return new Ratio(value, Double.NaN, Double.NaN);
+            return new Ratio(above.mean(figure) / below.mean(figure), Double.NaN, Double.NaN);
         }
-        return isTime ? above.medianRatio(below, figure) : above.ratioOfMeans(below, figure);
+        return figure.equals(P50) ? above.medianRatio(below, figure) : above.ratioOfMeans(below, figure);
+    }
+
+    List<String> manyClients() throws IOException {
+        MarkdownTable table =
+                new MarkdownTable("system", "writes/s", "× one client (95 % interval)", "p50 / p99 ms", "CPU µs");
+        for (String variant : List.of(REMOTE, "ideal", AERON, "jraft", "ratis", "etcd")) {
+            Rounds rounds = published.warm(variant, MANY_CLIENTS);
+            table.add(
+                    Variant.title(variant),
+                    format("%,.0f", rounds.median(RATE)),
+                    published
+                            .warm(variant, MANY_CLIENTS + Slices.SUFFIX)
+                            .ratioOfMeans(published.warm(variant, "w512" + Slices.SUFFIX), RATE),
+                    latency(rounds),
+                    format("%,.1f", rounds.median(LogTables::cpu)));
+        }
+        return table.lines();
     }
 
     List<String> writes() throws IOException {
@@ -124,10 +183,10 @@ final class LogTables {
                 "CPU µs",
                 "allocated B",
                 "fsyncs on the loop");
-        for (String variant :
-                List.of(REMOTE, "ideal", AERON, "jraft", "ratis", "etcd", EMBEDDED, IDEAL, JGROUPS, MICRORAFT)) {
-            Rounds busy = rounds(variant, "w512");
-            Rounds single = rounds(variant, "w1");
+        for (String variant : List.of(
+                REMOTE, "ideal", AERON, "jraft", "ratis", "etcd", EMBEDDED, IDEAL, JGROUPS, JRAFT, RATIS, MICRORAFT)) {
+            Rounds busy = published.warm(variant, "w512");
+            Rounds single = published.warm(variant, "w1");
             table.add(
                     Variant.title(variant),
                     format("%,.0f", busy.median(RATE)),
@@ -152,7 +211,7 @@ final class LogTables {
         MarkdownTable table = new MarkdownTable("load", "system", "I/O", "journal", "apply", "GC", "kernel");
         for (String step : List.of("w512", "w1")) {
             for (String variant : List.of(EMBEDDED, IDEAL)) {
-                Rounds rounds = rounds(variant, step);
+                Rounds rounds = published.warm(variant, step);
                 String title = step.equals("w1") ? "one write at a time" : "512 outstanding writes";
                 List<String> cells =
                         new ArrayList<>(List.of(variant.equals(IDEAL) ? "" : title, Variant.title(variant)));

@@ -23,6 +23,11 @@ record Published(Path directory) {
         return select(part, variant, "step", step);
     }
 
+    /** Returns the rounds of one step of a warm cluster, from the part for its topology. */
+    Rounds warm(String variant, String step) throws IOException {
+        return rounds(Variant.parse(variant).localLoad() ? "embedded" : "remote", variant, step);
+    }
+
     /** Returns the rounds of a bank with a number of clients. */
     Rounds transfers(String part, String variant, int clients) throws IOException {
         return select(part, variant, "clients", Integer.toString(clients));

@@ -5,6 +5,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * Writes the results of {@code publish.sh} into the documentation. On a page, each table stands between the comments
@@ -21,6 +23,7 @@ final class Report {
         StartTables starts = new StartTables(published);
         Path performance = checkout.resolve("docs/performance.md");
         update(checkout.resolve("README.md"), Map.of("summary", SummaryTable.lines(published)));
+        update(performance, Map.of("versions", versions(published), "clients", log.manyClients()));
         update(performance, Map.of("minute", starts.minute(), "start", starts.start(), "failures", starts.failures()));
         update(
                 performance,
@@ -41,6 +44,22 @@ final class Report {
                         .filter(row -> row.get("variant").startsWith(LogTables.REMOTE))
                         .toList())
                 .print(System.out);
+    }
+
+    private static List<String> versions(Published published) throws IOException {
+        Map<String, String> versions = new TreeMap<>();
+        for (String part : List.of("remote", "embedded", "failures")) {
+            published.rows(part).stream()
+                    .filter(row -> row.containsKey("version"))
+                    .forEach(row ->
+                            versions.put(Variant.parse(row.get("variant")).peer(), row.get("version")));
+        }
+        versions.keySet().removeAll(List.of("paxos", "ideal"));
+        return List.of(
+                "The other systems had these versions:",
+                versions.entrySet().stream()
+                        .map(peer -> "`" + peer.getKey() + "` " + peer.getValue())
+                        .collect(Collectors.joining(", ", "", ".")));
     }
 
     private static void update(Path page, Map<String, List<String>> tables) throws IOException {

@@ -11,7 +11,8 @@ import java.util.Random;
 
 /**
  * Gives each step to running clusters in turn, in slices that are too short for the machine's speed to change much. The
- * slices of one round have the same random length, and a random order.
+ * slices of one round have the same random length, and a random order. Steps that differ only in their number of
+ * clients share their rounds.
  */
 final class Slices {
     /** Follows the name of the step in the row of a slice. */
@@ -23,34 +24,36 @@ final class Slices {
     private final Random random = new Random(1);
     private final Measurement measurement;
 
-    /** The running clusters that support each step. */
-    private final Map<String, List<Cluster>> supporting = new LinkedHashMap<>();
+    private record Turn(Cluster cluster, String step) {}
+
+    /** The turns of one round, for each load. */
+    private final Map<Step, List<Turn>> turns = new LinkedHashMap<>();
 
     Slices(Measurement measurement) {
         this.measurement = measurement;
     }
 
     void add(String step, Cluster cluster) {
-        supporting.computeIfAbsent(step, first -> new ArrayList<>()).add(cluster);
+        turns.computeIfAbsent(Step.parse(step).withOneClient(), first -> new ArrayList<>())
+                .add(new Turn(cluster, step));
     }
 
     void measure(int rounds) throws Exception {
-        for (Map.Entry<String, List<Cluster>> step : supporting.entrySet()) {
-            measure(step.getValue(), step.getKey(), rounds);
+        for (List<Turn> order : turns.values()) {
+            measure(order, rounds);
         }
     }
 
-    private void measure(List<Cluster> clusters, String step, int rounds) throws Exception {
-        List<Cluster> order = new ArrayList<>(clusters);
+    private void measure(List<Turn> order, int rounds) throws Exception {
         for (int round = 1; round <= rounds; round++) {
             double seconds = random.nextDouble(SECONDS_MIN, SECONDS_MAX);
             Collections.shuffle(order, random);
-            for (Cluster cluster : order) {
+            for (Turn turn : order) {
                 Map<String, String> row = new LinkedHashMap<>();
-                row.put("variant", cluster.variant.text());
-                row.put("step", step + SUFFIX);
+                row.put("variant", turn.cluster.variant.text());
+                row.put("step", turn.step + SUFFIX);
                 row.put("round", Integer.toString(round));
-                row.putAll(Warmth.await(measurement.warmLimitSeconds(), () -> slice(cluster, step, seconds)));
+                row.putAll(Warmth.await(measurement.warmLimitSeconds(), () -> slice(turn.cluster, turn.step, seconds)));
                 measurement.record(row);
             }
         }

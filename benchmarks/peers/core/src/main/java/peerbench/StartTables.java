@@ -11,11 +11,10 @@ import java.util.List;
 
 /** The published tables about new processes: their start, their first minute, and a failover. */
 final class StartTables {
-    static final String AOT = "paxos:aot=true,jdk=25@embedded";
     static final String LIGHT_LOAD = "o5";
-    static final List<String> FAILOVER_PEERS = List.of("etcd:connect=any", "zookeeper:connect=any");
 
-    private static final List<String> OWN = List.of(EMBEDDED, "paxos:cds=true@embedded", AOT);
+    private static final String AOT = "paxos:aot=true,jdk=25@embedded";
+    private static final String[] PEERS = {JGROUPS, LogTables.JRAFT, LogTables.RATIS, "etcd"};
 
     private final Published published;
 
@@ -27,13 +26,13 @@ final class StartTables {
         MarkdownTable table = new MarkdownTable(
                 "system", "p50, ms", "× `jgroups`", "p99, ms", "× `jgroups`", "CPU of a member, % of a core");
         Rounds peer = published.rounds("minute", JGROUPS, LIGHT_LOAD);
-        for (String variant : with(OWN, JGROUPS)) {
+        for (String variant : with(List.of(EMBEDDED, LogTables.FIRST_TIER, AOT), PEERS)) {
             Rounds rounds = published.rounds("minute", variant, LIGHT_LOAD);
             table.add(
                     LogTables.title(variant),
-                    range(rounds, "p50us", 1e3, "%.1f"),
+                    range(rounds, "p50us", 1e3, "%.2f"),
                     ratio(rounds, peer, "p50us"),
-                    range(rounds, "p99us", 1e3, "%.0f"),
+                    range(rounds, "p99us", 1e3, "%.1f"),
                     ratio(rounds, peer, "p99us"),
                     format("%.1f", rounds.median(Cluster.CORE_PERCENT)));
         }
@@ -43,7 +42,7 @@ final class StartTables {
     List<String> start() throws IOException {
         MarkdownTable table = new MarkdownTable(
                 "system", "restart of one member, s", "× `etcd`", "start of a new cluster, s", "× `etcd`");
-        for (String variant : with(OWN, JGROUPS, "etcd")) {
+        for (String variant : with(List.of(EMBEDDED, "paxos:cds=true@embedded", AOT), PEERS)) {
             List<String> cells = new ArrayList<>(List.of(LogTables.title(variant)));
             for (String step : List.of("restart", "start")) {
                 Rounds rounds = published.rounds("start", variant, step);
@@ -57,7 +56,8 @@ final class StartTables {
 
     List<String> failures() throws IOException {
         MarkdownTable table = new MarkdownTable("system", "pause after `kill -9` of the leader, ms");
-        for (String variant : with(List.of(LogTables.REMOTE), FAILOVER_PEERS.toArray(String[]::new))) {
+        for (String variant :
+                List.of(LogTables.REMOTE, JGROUPS, "jraft", "ratis", "etcd:connect=any", "zookeeper:connect=any")) {
             table.add(
                     Variant.title(variant),
                     range(published.rounds("failures", variant, "failover"), "gapms", 1, "%,.0f"));

@@ -4,8 +4,9 @@ package peerbench;
  * A workload. For example, {@code w512} keeps 512 writes outstanding, and {@code r64} keeps 64 linearizable reads
  * outstanding. {@code o50000} is an open loop: it sends 50,000 writes per second, regardless of how fast the system
  * responds. {@code f50000} is a flood: an open loop that neither limits its outstanding requests nor backs off.
+ * {@code w512c16} spreads its writes over 16 remote clients.
  */
-record Step(Kind kind, int number) {
+record Step(Kind kind, int number, int clients) {
     enum Kind {
         WRITES,
         READS,
@@ -21,7 +22,13 @@ record Step(Kind kind, int number) {
             case 'f' -> Kind.FLOOD;
             default -> throw new IllegalArgumentException("a step is wN, rN, oN or fN, not " + text);
         };
-        return new Step(kind, Integer.parseInt(text.substring(1)));
+        String[] numbers = text.substring(1).split("c", 2);
+        return new Step(kind, Integer.parseInt(numbers[0]), numbers.length == 1 ? 1 : Integer.parseInt(numbers[1]));
+    }
+
+    /** Returns the same load from one client. */
+    Step withOneClient() {
+        return new Step(kind, number, 1);
     }
 
     boolean isOpen() {

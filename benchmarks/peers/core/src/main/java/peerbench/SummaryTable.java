@@ -2,93 +2,85 @@ package peerbench;
 
 import static peerbench.LogTables.EMBEDDED;
 import static peerbench.LogTables.JGROUPS;
+import static peerbench.LogTables.JRAFT;
+import static peerbench.LogTables.RATIS;
 import static peerbench.LogTables.REMOTE;
-import static peerbench.LogTables.REMOTE_PEERS;
+import static peerbench.MarkdownTable.MISSING;
 import static peerbench.MarkdownTable.format;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 
-/** The headline figures, each beside the best peer of the same run. */
+/** The headline figures, with a column for each system that a user would otherwise choose. */
 final class SummaryTable {
-    private static final Map<String, String> NAMES = Map.of(
-            "aeron", "Aeron Cluster",
-            "jraft", "SOFAJRaft",
-            "jgroups", "jgroups-raft",
-            "microraft", "MicroRaft, without a network",
-            "ratis", "Apache Ratis",
-            "zookeeper", "ZooKeeper",
-            "etcd", "etcd");
+    private static final List<String> IN_PROCESS = List.of(EMBEDDED, RATIS, JRAFT, JGROUPS, "etcd");
 
-    /** Where a figure is in the results, and how it is printed after its division by {@code unit}. */
-    private record Source(String part, String step, String key, double unit, String pattern) {}
-
-    private final Published published;
-    private final MarkdownTable table = new MarkdownTable("measurement", "Multipaxos", "best peer");
-
-    private SummaryTable(Published published) {
-        this.published = published;
+    private interface Cell {
+        String of(String variant) throws IOException;
     }
 
+    private final MarkdownTable table =
+            new MarkdownTable("measurement", "Multipaxos", "Ratis", "SOFAJRaft", "jgroups-raft", "etcd");
+
+    private SummaryTable() {}
+
     static List<String> lines(Published published) throws IOException {
-        SummaryTable summary = new SummaryTable(published);
-        List<String> starters = List.of(JGROUPS, "etcd");
+        SummaryTable summary = new SummaryTable();
         summary.add(
-                "median latency at five writes a second, in the first minute",
-                new Source("minute", StartTables.LIGHT_LOAD, "p50us", 1e3, "%.1f ms"),
-                List.of(JGROUPS));
+                "median latency of a write in the first minute; when warm",
+                IN_PROCESS,
+                variant -> format(
+                        "%.2f; %.2f ms",
+                        published
+                                        .rounds("minute", variant, StartTables.LIGHT_LOAD)
+                                        .median("p50us")
+                                / 1e3,
+                        published.warm(variant, "w1").median("p50us") / 1e3));
         summary.add(
-                "CPU of a member in that minute, as a share of a core",
-                new Source("minute", StartTables.LIGHT_LOAD, Cluster.CORE_PERCENT, 1, "%.1f %%"),
-                List.of(JGROUPS));
+                "CPU of a member in the first minute, as a share of a core",
+                IN_PROCESS,
+                variant -> format(
+                        "%.1f %%",
+                        published
+                                .rounds("minute", variant, StartTables.LIGHT_LOAD)
+                                .median(Cluster.CORE_PERCENT)));
         summary.add(
-                "restart of one member until it serves", new Source("start", "restart", "ms", 1e3, "%.2f s"), starters);
+                "restart of one member until it serves",
+                IN_PROCESS,
+                variant -> seconds(published.rounds("start", variant, "restart"), "ms"));
         summary.add(
                 "start of a new cluster until its first write",
-                new Source("start", "start", "ms", 1e3, "%.2f s"),
-                starters);
+                IN_PROCESS,
+                variant -> seconds(published.rounds("start", variant, "start"), "ms"));
         summary.add(
                 "pause after the leader is killed",
-                new Source("failures", "failover", "gapms", 1, "%,.0f ms"),
-                StartTables.FAILOVER_PEERS);
+                List.of(REMOTE, "ratis", "jraft", JGROUPS, "etcd:connect=any"),
+                variant -> seconds(published.rounds("failures", variant, "failover"), "gapms"));
         summary.add(
-                "writes per second from a remote client, when warm",
-                new Source("remote", "w512", "ops", 1, "%,.0f"),
-                REMOTE_PEERS);
+                "writes per second in the leader's process",
+                List.of(EMBEDDED, RATIS, JRAFT, JGROUPS, MISSING),
+                variant -> rate(published.warm(variant, "w512")));
         summary.add(
-                "median latency of a write in the leader's process, when warm",
-                new Source("embedded", "w1", "p50us", 1e3, "%.2f ms"),
-                List.of(JGROUPS, LogTables.MICRORAFT));
+                "writes per second from 16 remote clients",
+                List.of(REMOTE, "ratis", "jraft", MISSING, "etcd"),
+                variant -> rate(published.warm(variant, LogTables.MANY_CLIENTS)));
         return summary.table.lines();
     }
 
-    /** Adds a row with the best of the peers, which has the highest rate or the lowest cost. */
-    private void add(String title, Source source, List<String> peers) throws IOException {
-        String best = peers.get(0);
-        for (String peer : peers) {
-            double difference = median(source, peer) - median(source, best);
-            if (source.key.equals("ops") ? difference > 0 : difference < 0) {
-                best = peer;
-            }
+    private void add(String title, List<String> variants, Cell cell) throws IOException {
+        List<String> cells = new ArrayList<>(List.of(title));
+        for (String variant : variants) {
+            cells.add(variant.equals(MISSING) ? MISSING : cell.of(variant));
         }
-        String own = switch (source.part) {
-            case "start", "minute" ->
-                text(source, EMBEDDED) + ", or " + text(source, StartTables.AOT) + " with an AOT cache";
-            case "embedded" -> text(source, EMBEDDED);
-            default -> text(source, REMOTE);
-        };
-        table.add(
-                title,
-                own,
-                text(source, best) + " (" + NAMES.get(Variant.parse(best).peer()) + ")");
+        table.add(cells.toArray());
     }
 
-    private double median(Source source, String variant) throws IOException {
-        return published.rounds(source.part, variant, source.step).median(source.key) / source.unit;
+    private static String seconds(Rounds rounds, String key) {
+        return format("%.2f s", rounds.median(key) / 1e3);
     }
 
-    private String text(Source source, String variant) throws IOException {
-        return format(source.pattern, median(source, variant));
+    private static String rate(Rounds rounds) {
+        return format("%,.0f", rounds.median("ops"));
     }
 }

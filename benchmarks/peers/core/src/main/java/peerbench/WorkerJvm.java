@@ -41,6 +41,10 @@ record WorkerJvm(Path module, Env env) {
         if (!inline.isEmpty()) {
             flags.add("-XX:FreqInlineSize=" + inline);
         }
+        String tier = env.option("tier", "");
+        if (!tier.isEmpty()) {
+            flags.add("-XX:TieredStopAtLevel=" + tier);
+        }
         if (!env.flag("aot", false)) { // A JVM with these flags refuses an ahead-of-time cache.
             OPENED.forEach(name -> flags.add("--add-opens=java.base/" + name + "=ALL-UNNAMED"));
         }

@@ -17,13 +17,15 @@ final class Certificates {
     static void make(Path dir, int members) throws IOException, InterruptedException {
         openssl(dir, "-subj", "/CN=authority", "-keyout", "ca.key", "-out", "ca.pem");
         for (int id = 1; id <= members; id++) {
-            signed(dir, "node-" + id, "node/" + id);
+            signed(dir, "node-" + id, "member");
         }
-        signed(dir, "client", "client/load");
+        signed(dir, "client", "client");
     }
 
     static Tls of(String name, Path dir) {
-        return Tls.pem(dir.resolve(name + ".pem"), dir.resolve(name + ".key"), dir.resolve("ca.pem"));
+        return Tls.pem(dir.resolve(name + ".pem"), dir.resolve(name + ".key"), dir.resolve("ca.pem"))
+                .withMembers("*.member.bench")
+                .withClients("*.client.bench");
     }
 
     private static void signed(Path dir, String name, String role) throws IOException, InterruptedException {
@@ -38,7 +40,7 @@ final class Certificates {
                 "-addext",
                 "basicConstraints=CA:FALSE",
                 "-addext",
-                "subjectAltName=URI:multipaxos://bench/" + role,
+                "subjectAltName=DNS:" + name + "." + role + ".bench",
                 "-keyout",
                 name + ".key",
                 "-out",

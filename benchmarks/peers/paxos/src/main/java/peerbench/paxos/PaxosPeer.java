@@ -4,7 +4,6 @@ import dev.multipaxos.Bookmark;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
-import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Snapshot;
@@ -16,6 +15,7 @@ import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyOptions;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
+import dev.multipaxos.transport.netty.SharedThreads;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.DataInputStream;
@@ -23,8 +23,11 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.IntStream;
 import peerbench.ApplyCost;
 import peerbench.Client;
 import peerbench.Env;
@@ -33,11 +36,12 @@ import peerbench.Peer;
 import peerbench.Replica;
 
 /**
- * Runs this library with its defaults, as an application would. A remote write uses {@link PaxosClient} and a session.
- * A local write calls {@link PaxosNode#propose} on the leader. Every acknowledged write is fsynced on a majority. The
+ * Runs this library with its defaults, as the README teaches. A remote write uses {@link PaxosClient} and a session. A
+ * local write calls {@link PaxosNode#propose} on the leader. Every acknowledged write is fsynced on a majority. The
  * options are:
  *
  * <ul>
+ * <li>{@code inflight=N} raises a client's limit on pending calls.
  * <li>{@code lan=true} uses {@link Timing#lan}.
  * <li>{@code shared=false} runs the protocol and the connections on separate threads.
  * <li>{@code loop=true} fsyncs the journal on the protocol thread.
@@ -54,20 +58,13 @@ import peerbench.Replica;
  * </ul>
  */
 public final class PaxosPeer implements Peer {
-    private static final int CLIENT_CALLS = 1 << 14;
     private static final int CLIENT_BYTES = 64 << 20;
+
+    private SharedThreads fleet;
 
     @Override
     public String version() {
         return "0.1.0-SNAPSHOT";
-    }
-
-    private static String[] members(Env env) {
-        String[] members = new String[env.replicas()];
-        for (int id = 0; id < members.length; id++) {
-            members[id] = (id + 1) + "=" + env.address(id, 0);
-        }
-        return members;
     }
 
     @Override
@@ -86,8 +83,11 @@ public final class PaxosPeer implements Peer {
     public Replica start(int id, Env env) {
         Counter counter = new Counter();
         Freshness freshness = freshness(env);
+        List<String> addresses = IntStream.range(0, env.replicas())
+                .mapToObj(member -> env.address(member, 0))
+                .toList();
         PaxosNode<Bytes, Long> node = PaxosNode.builder(counter, commands(env), Codec.int64())
-                .member(id + 1, Membership.of(members(env)))
+                .cluster("bench", addresses, addresses.get(id))
                 .bind(env.listenHost() + ":" + env.port(id, 0))
                 .storage(FileStorage.at(env.data(id)))
                 .transport(transport(id, env))
@@ -140,13 +140,20 @@ public final class PaxosPeer implements Peer {
     }
 
     @Override
-    public Client connect(Env env) {
-        return connectToNodes(env, true);
-    }
-
-    @Override
     public Client fleetClient(Env env, int index) {
-        return connectToNodes(env, false);
+        if (fleet == null) {
+            fleet = new SharedThreads();
+        }
+        Function<Bytes, CompletableFuture<Long>> client = fleet.start(builder(env));
+        return new Client() {
+            @Override
+            public void write(byte[] command, Done done) {
+                tell(client.apply(Bytes.wrap(command)), done);
+            }
+
+            @Override
+            public void close() {}
+        };
     }
 
     @Override
@@ -154,18 +161,23 @@ public final class PaxosPeer implements Peer {
         return new PaxosHandshake();
     }
 
-    private static Client connectToNodes(Env env, boolean isOnlyClient) {
+    private static PaxosClient.Builder<Bytes, Long> builder(Env env) {
         PaxosClient.Builder<Bytes, Long> builder =
                 PaxosClient.builder(Codec.bytes(), Codec.int64()).servers(env.servers());
-        if (isOnlyClient && !env.hasLinks()) { // A fleet and the links measurement keep the client's default limits.
-            builder.inFlight(CLIENT_CALLS, CLIENT_BYTES);
+        if (env.number("inflight", 0) > 0) {
+            builder.inFlight(env.number("inflight", 0), CLIENT_BYTES);
         }
         if (env.flag("tls", false)) {
             builder.tls(Certificates.of("client", env.dir()));
         }
-        PaxosClient<Bytes, Long> client = builder.start();
+        return builder;
+    }
+
+    @Override
+    public Client connect(Env env) {
+        PaxosClient<Bytes, Long> client = builder(env).start();
         Freshness freshness = freshness(env);
-        if (isOnlyClient && !env.hasEntryPoint()) {
+        if (!env.hasEntryPoint()) {
             client.propose(Bytes.utf8("first"), Duration.ofMinutes(2)).join(); // Wait until the cluster has started.
         }
         return new Client() {

@@ -46,9 +46,16 @@ public final class ClientThread {
 
     /** Starts a client, which connects in the background. */
     public ClientThread(ClientSettings settings, BiFunction<Connector, ClientRuntime, ClientRuntime.Cluster> cluster) {
+        this(settings, cluster, ownLoop(settings));
+    }
+
+    /** Starts a client on one of the given loops. {@link #close} closes them all. */
+    public ClientThread(
+            ClientSettings settings,
+            BiFunction<Connector, ClientRuntime, ClientRuntime.Cluster> cluster,
+            EventLoops loops) {
         this.settings = settings;
-        boolean usesHeap = DirectMemoryLimit.isTooLow(NettyOptions.defaults());
-        loops = new EventLoops(1, settings.nativeEpoll(), usesHeap, "paxos-client", Level.DEBUG);
+        this.loops = loops;
         budget = new ClientRequestBudget(settings.callsMax(), settings.bytesMax());
         callbacks = new Callbacks(loops.next(), Callbacks.WATCHDOG, () -> endInPlaceOfLoop(false));
         router = new CallRouter(new Connector(settings, loops, callbacks.loop(), resolver), callbacks, cluster);
@@ -57,6 +64,11 @@ public final class ClientThread {
             certificates.begin(() -> 0);
         }
         callbacks.loop().execute(router::start);
+    }
+
+    private static EventLoops ownLoop(ClientSettings settings) {
+        boolean usesHeap = DirectMemoryLimit.isTooLow(NettyOptions.defaults());
+        return new EventLoops(1, settings.nativeEpoll(), usesHeap, "paxos-client", Level.DEBUG);
     }
 
     public ClientSettings settings() {
