@@ -4,6 +4,7 @@
 #   ./publish.sh [PART...]
 set -eu
 cd "$(dirname "$0")"
+commit=
 parts='remote embedded start minute failures groups sql ranges links fleet idle'
 earlier=testing/compatibility/src/test/earlier
 release=$(tail -n 1 ../$earlier/releases.txt)
@@ -74,7 +75,7 @@ embedded() {
     run peers $rounds --steps=w512,w1 paxos:steps=w512+r64+w1@embedded ideal@embedded \
         ideal:log=inline,steps=w1@embedded ideal:log=none,steps=r64@embedded jgroups:steps=w512+r64+w1@embedded \
         microraft:store=sqlite@allinone paxos:lease=true,steps=r64@embedded paxos:inline=60,steps=w512@embedded \
-        paxos:tier=1@embedded jraft@embedded ratis@embedded
+        paxos:tier=1@embedded jraft@embedded ratis:election=5000@embedded
 }
 
 start() {
@@ -131,6 +132,11 @@ for part; do
     rm -f "$results"
     if "$part"; then
         sed -E -e 's/jars=[^ @]*/jars=previous/' -e 's/[:,]steps=[^ @]*//' "$results" > "published/$part.txt"
+        if [ -n "$commit" ] && [ "$commit" != "$(git rev-parse --short HEAD)" ]; then
+            sed -i "/^The part \`$part\` /d" published/run.txt
+            echo "The part \`$part\` was measured with the same library and the benchmark of" \
+                "$(git rev-parse --short HEAD)." >> published/run.txt
+        fi
     else
         failed="$failed $part"
     fi

@@ -16,6 +16,7 @@ final class LogTables {
     static final String EMBEDDED = "paxos@embedded";
     static final String JGROUPS = "jgroups@embedded";
     static final String RATIS = "ratis@embedded";
+    static final String LOADED_RATIS = "ratis:election=5000@embedded";
     static final String JRAFT = "jraft@embedded";
     static final String FIRST_TIER = "paxos:tier=1@embedded";
     static final String MANY_CLIENTS = "w512c16";
@@ -69,7 +70,7 @@ final class LogTables {
                 IDEAL,
                 JGROUPS,
                 JRAFT,
-                RATIS)) {
+                LOADED_RATIS)) {
             Rounds rounds = published.warm(variant, "warmup");
             table.add(
                     Variant.title(variant),
@@ -106,7 +107,7 @@ final class LogTables {
                 IDEAL,
                 JGROUPS,
                 JRAFT,
-                RATIS,
+                LOADED_RATIS,
                 MICRORAFT);
         compare(
                 table,
@@ -130,7 +131,7 @@ final class LogTables {
                 INLINE,
                 JGROUPS,
                 JRAFT,
-                RATIS,
+                LOADED_RATIS,
                 MICRORAFT);
         compare(table, "CPU for one write at a time, embedded", "w1", CPU, EMBEDDED, IDEAL, INLINE, JGROUPS);
         compare(table, "linearizable reads/s, embedded", "r64", RATE, EMBEDDED, "ideal:log=none@embedded");
@@ -184,7 +185,18 @@ final class LogTables {
                 "allocated B",
                 "fsyncs on the loop");
         for (String variant : List.of(
-                REMOTE, "ideal", AERON, "jraft", "ratis", "etcd", EMBEDDED, IDEAL, JGROUPS, JRAFT, RATIS, MICRORAFT)) {
+                REMOTE,
+                "ideal",
+                AERON,
+                "jraft",
+                "ratis",
+                "etcd",
+                EMBEDDED,
+                IDEAL,
+                JGROUPS,
+                JRAFT,
+                LOADED_RATIS,
+                MICRORAFT)) {
             Rounds busy = published.warm(variant, "w512");
             Rounds single = published.warm(variant, "w1");
             table.add(

@@ -3,6 +3,7 @@ package peerbench;
 import static peerbench.LogTables.EMBEDDED;
 import static peerbench.LogTables.JGROUPS;
 import static peerbench.LogTables.JRAFT;
+import static peerbench.LogTables.LOADED_RATIS;
 import static peerbench.LogTables.RATIS;
 import static peerbench.LogTables.REMOTE;
 import static peerbench.MarkdownTable.MISSING;
@@ -36,7 +37,10 @@ final class SummaryTable {
                                         .rounds("minute", variant, StartTables.LIGHT_LOAD)
                                         .median("p50us")
                                 / 1e3,
-                        published.warm(variant, "w1").median("p50us") / 1e3));
+                        published
+                                        .warm(variant.equals(RATIS) ? LOADED_RATIS : variant, "w1")
+                                        .median("p50us")
+                                / 1e3));
         summary.add(
                 "CPU of a member in the first minute, as a share of a core",
                 IN_PROCESS,
@@ -59,7 +63,7 @@ final class SummaryTable {
                 variant -> seconds(published.rounds("failures", variant, "failover"), "gapms"));
         summary.add(
                 "writes per second in the leader's process",
-                List.of(EMBEDDED, RATIS, JRAFT, JGROUPS, MISSING),
+                List.of(EMBEDDED, LOADED_RATIS, JRAFT, JGROUPS, MISSING),
                 variant -> rate(published.warm(variant, "w512")));
         summary.add(
                 "writes per second from 16 remote clients",
