@@ -20,15 +20,17 @@ final class JournalHold {
      */
     private static final int SNAPSHOTS = 4;
 
-    // At most this many journal positions (marks) are recorded while the journal grows by usualBytesMax.
+    // About this many journal positions (marks) are recorded while the journal grows by the limit.
     private static final int MARKS = 16;
 
-    /** The slots above {@code slot} are stored after {@code position} in the journal. */
+    /** The slots up to {@code slot} are stored before {@code position} in the journal. */
     private record Mark(long slot, long position) {}
 
     private final boolean isBounded;
     private final long usualBytesMax;
     private final ArrayDeque<Mark> marks = new ArrayDeque<>(); // In ascending order.
+    private long settledPosition; // The position of the mark before the last one.
+    private long bytesMax;
     private long lowest;
 
     /**
@@ -38,17 +40,21 @@ final class JournalHold {
     JournalHold(Retention retention) {
         isBounded = retention.snapshotEveryBytes() > 0;
         usualBytesMax = TRIMS * (retention.snapshotEveryBytes() + retention.keepBytes());
+        bytesMax = usualBytesMax;
     }
 
-    /**
-     * Records that a snapshot or the state machine's own store covers the slots up to {@code slot}, and that later
-     * slots are stored after {@code position}.
-     */
+    /** Records that the slots up to {@code slot} were executed when the journal ended at {@code position}. */
     void passed(long slot, long position) {
         Mark last = marks.peekLast();
-        if (last == null || (slot > last.slot() && position - last.position() >= usualBytesMax / MARKS)) {
-            marks.add(new Mark(slot, position));
+        if (!isBounded || slot < (last == null ? lowest : last.slot() + 1)) {
+            return;
         }
+        if (marks.size() > 1 && position - settledPosition < bytesMax / MARKS) {
+            marks.removeLast();
+        } else if (last != null) {
+            settledPosition = last.position();
+        }
+        marks.add(new Mark(slot, position));
     }
 
     /**
@@ -59,8 +65,8 @@ final class JournalHold {
      * @param snapshotBytes the size of a snapshot
      */
     long lowest(long position, long snapshotBytes) {
-        long bytesMax = Math.max(usualBytesMax, SNAPSHOTS * snapshotBytes);
-        while (isBounded && !marks.isEmpty() && position - marks.element().position() > bytesMax) {
+        bytesMax = Math.max(usualBytesMax, SNAPSHOTS * snapshotBytes);
+        while (!marks.isEmpty() && position - marks.element().position() > bytesMax) {
             lowest = marks.remove().slot() + 1;
         }
         return lowest;

@@ -139,20 +139,19 @@ public final class JournalTrim {
         return snapshotSlot;
     }
 
-    /**
-     * Records that a local snapshot covers the log up to a slot. Later slots are stored in the journal after {@code
-     * position}.
-     */
-    void coveredBySnapshot(long slot, long position) {
-        snapshotSlot = Math.max(snapshotSlot, slot);
-        onCovered(slot, position);
+    /** Records how far the log is executed, which tells later how much of the journal follows a slot. */
+    void executed(long slot) {
+        hold.passed(slot, storage.writer().position());
     }
 
-    /**
-     * Records that the state machine's own store covers the log up to a slot. Later slots are stored in the journal
-     * after {@code position}.
-     */
-    void stored(long slot, long position) {
+    /** Records that a local snapshot covers the log up to a slot. */
+    void coveredBySnapshot(long slot) {
+        snapshotSlot = Math.max(snapshotSlot, slot);
+        onCovered(slot);
+    }
+
+    /** Records that the state machine's own store covers the log up to a slot. */
+    void stored(long slot) {
         // A snapshot is useless once the log after it is gone. The storage retains the end of the trimmed log for a
         // while, so a recent snapshot stays useful after this trim, and a member may be about to request it. Therefore
         // delete only the snapshots that end before the slot of the previous trim.
@@ -162,11 +161,10 @@ public final class JournalTrim {
             discardBefore.accept(obsolete);
         }
         stored = slot;
-        onCovered(slot, position);
+        onCovered(slot);
     }
 
-    private void onCovered(long slot, long position) {
-        hold.passed(slot, position);
+    private void onCovered(long slot) {
         snapshotted.accept(slot);
         trim();
     }

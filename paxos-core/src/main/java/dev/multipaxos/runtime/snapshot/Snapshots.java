@@ -133,6 +133,7 @@ public final class Snapshots implements Deadlines.Task {
 
     @Override
     public void onDeadline(long nowNanos) {
+        trim.executed(apply.executedUpTo());
         trim.trimIfDue();
         snapshotVerification.endIfLong(journal.position());
         settle();
@@ -272,7 +273,7 @@ public final class Snapshots implements Deadlines.Task {
     }
 
     void onSettled(SnapshotStore.Id id) {
-        trim.coveredBySnapshot(id.slot(), startPosition);
+        trim.coveredBySnapshot(id.slot());
         succeeded();
     }
 
@@ -465,7 +466,7 @@ public final class Snapshots implements Deadlines.Task {
             trim.onUnverifiedSnapshot();
         } else {
             snapshotVerification.deleted(id.slot()); // The store drops an unverified snapshot that this one replaces.
-            trim.coveredBySnapshot(id.slot(), startPosition);
+            trim.coveredBySnapshot(id.slot());
         }
         notifier.accept(listener -> listener.snapshotTaken(id.slot(), id.bytes()));
         requests.end(call -> call.succeed(id.slot()));
@@ -490,7 +491,7 @@ public final class Snapshots implements Deadlines.Task {
         snapshotVerification.stored(startPosition);
         boolean isUrgent = overdue.onStoreAsked(startPosition) || trim.isSpaceLow();
         if (storePoller.onStored(slot, apply.executedUpTo(), startPosition, isUrgent, deadlines.nowNanos())) {
-            trim.stored(slot, startPosition);
+            trim.stored(slot);
         }
         TransferJob.Copied unneeded = copied;
         if (unneeded == null || unneeded.slot() > slot) {
@@ -558,7 +559,7 @@ public final class Snapshots implements Deadlines.Task {
     public void onKept(View kept) {
         view = kept;
         trim.replaced(kept.slot());
-        trim.coveredBySnapshot(kept.slot(), startPosition);
+        trim.coveredBySnapshot(kept.slot());
         startPosition = journal.position();
         endWaitIfCovered();
         overdue.met(); // The leader's snapshot may end a little before the slot that this witness had reached.

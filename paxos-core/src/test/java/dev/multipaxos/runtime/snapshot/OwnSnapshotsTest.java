@@ -18,6 +18,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests when a node takes a snapshot, and how far it then trims the journal. */
 class OwnSnapshotsTest {
@@ -121,8 +123,8 @@ class OwnSnapshotsTest {
     private void assertHeldFor(long bytes, Stateless state) throws Exception {
         SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW, new JournalMetadata(), state);
         node.needed = 1;
-        node.grow(0);
         node.snapshotAt(5);
+        node.grow(0);
         node.grow(bytes);
         assertThat(node.trims).isEmpty();
         node.grow(2_000);
@@ -132,6 +134,30 @@ class OwnSnapshotsTest {
     @Test
     void the_log_kept_for_a_snapshot_receiver_is_bounded() throws Exception {
         assertHeldFor(12_000, new Stateless());
+    }
+
+    /**
+     * A host copies the log that is kept, and then waits the longer with its next snapshots. If a receiver could keep
+     * all the log between two snapshots, each of these intervals would be a multiple of the last one.
+     */
+    @ParameterizedTest
+    @CsvSource({"11000, 5", "14000, 200"})
+    void the_limit_for_a_receiver_holds_however_late_the_next_snapshot_is(int bytes, long trimmed) throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW);
+        node.snapshotAt(5);
+        node.needed = 6;
+        node.isWriteStuck = true;
+        node.executeUpTo(6);
+        node.ask();
+        for (int hundreds = 1; hundreds <= bytes / 100; hundreds++) {
+            node.executeUpTo(6 + hundreds);
+            node.grow(100);
+        }
+        node.isWriteStuck = false;
+        node.work();
+        node.snapshotAt(200);
+
+        assertThat(node.trimmedUpTo()).isEqualTo(trimmed);
     }
 
     @Test

@@ -217,9 +217,6 @@ class BackupLeaseTest {
             group.propose(Bytes.EMPTY).join();
             Bytes large = Bytes.wrap(new byte[EVERY_BYTES]);
             OutputStream out = new InterruptedOutput(() -> {
-                // The limit counts from the next snapshot, which a compaction may request only much later.
-                group.propose(large).join();
-                group.snapshot().join();
                 for (int bytes = 0; bytes < 5 * SNAPSHOT_BYTES; bytes += large.length()) {
                     group.propose(large).join();
                 }
