@@ -3,7 +3,7 @@ package dev.multipaxos.operator;
 import java.time.Duration;
 
 /**
- * The state of a continuous backup.
+ * The state of a continuous backup. For a cluster of hosts, the slots are sums over all groups.
  *
  * @param copiedSlot the last slot that is durable in the directory
  * @param clusterSlot the highest slot that a member has reported as chosen; this value is out of date while the copy is

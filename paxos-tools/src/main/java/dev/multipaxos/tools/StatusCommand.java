@@ -33,7 +33,8 @@ import picocli.CommandLine.Option;
         description =
                 "Shows the cluster's condition, how many more failures it tolerates, and the status of every member,"
                         + " with any problems and advice. Exit code 0: all members"
-                        + " respond, are ready, and can reach each other. For hosts, it also shows the groups that have problems.",
+                        + " respond, are ready and up to date, and can reach each other. For hosts, it also shows the"
+                        + " groups that have problems.",
         footer = {
             "",
             "Example: ${ROOT-COMMAND-NAME} status --at db1:7001,db2:7001",

@@ -3,6 +3,7 @@ package dev.multipaxos.tools;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.operator.ClusterSurvey.Entry;
+import dev.multipaxos.runtime.status.Verdict;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
@@ -49,9 +50,12 @@ final class Surveys {
 
     /**
      * {@return whether every member responds, is ready, is neither outvoted nor rebuilding lost data, and can reach
-     * all other members}
+     * all other members, and the verdict reports no failure}
      */
     static boolean isHealthy(ClusterSurvey survey) {
+        if (Verdict.ofNodes(statuses(survey)).reportsFailure()) {
+            return false;
+        }
         return survey.members().stream()
                 .map(Entry::status)
                 .allMatch(status -> status != null

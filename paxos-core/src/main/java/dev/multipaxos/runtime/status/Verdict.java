@@ -120,6 +120,13 @@ public record Verdict(
                 .orElse("");
     }
 
+    /** {@return whether the statuses show that a member, a replica or a link has failed, or that a store is full} */
+    public boolean reportsFailure() {
+        return condition == Condition.DEGRADED
+                || condition == Condition.PARTLY_UNAVAILABLE
+                || condition == Condition.UNAVAILABLE;
+    }
+
     /** {@return the first line, such as {@code Cluster "orders": healthy, tolerates 1 more failure}} */
     public String headline() {
         return headline(subject(cluster));

@@ -223,6 +223,8 @@ class RenewedCertificatesTest extends LeakChecked {
             one.connectTo(two);
             renew(one, formerOne, authority, next);
             renew(two, formerTwo, authority, next);
+            assertThat(loggedTimes(Level.INFO, ", and trust [CN=our authority, CN=the next authority]"))
+                    .isEqualTo(2);
             renew(one, next.sign(ONE), authority, next);
             two.connectTo(one); // Node 1 has a certificate from the new CA, and node 2 from the old CA.
             Signed nextTwo = next.sign(TWO);

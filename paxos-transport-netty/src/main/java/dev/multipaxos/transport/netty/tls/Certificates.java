@@ -215,10 +215,13 @@ public final class Certificates implements AutoCloseable {
             peers.reloaded();
         }
         LOG.info(
-                "new connections use the new certificate {} of {}, valid until {}",
+                "new connections use the new certificate {} of {}, valid until {}, and trust {}",
                 own().getSerialNumber().toString(16),
                 CertificateNames.subject(own()),
-                own().getNotAfter().toInstant());
+                own().getNotAfter().toInstant(),
+                renewed.credentials().authorities().stream()
+                        .map(CertificateNames::subject)
+                        .toList());
     }
 
     /** {@return whether plaintext connections are also accepted and opened} */
