@@ -16,6 +16,8 @@ import dev.multipaxos.storage.io.RedundantFile;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which obsolete segments are deleted, and when. Also tests the state that a crash during a trim leaves. */
 class TrimTest extends SmallSegments {
@@ -144,13 +146,42 @@ class TrimTest extends SmallSegments {
         assertThatThrownBy(() -> Fixture.contents(disk)).hasMessageContaining("does not follow");
     }
 
+    @Test
+    void a_newer_segment_at_the_first_position_is_not_mistaken_for_a_trimmed_one() throws Exception {
+        storage.close();
+        MemoryDisk young = new MemoryDisk();
+        storage = on(young);
+        Fixture.start(storage);
+        storage.close();
+        RedundantFile manifest = new RedundantFile(young, Manifest.FILE, Manifest.MAGIC, Manifest.FORMAT);
+        Manifest empty = Manifest.decode(manifest.read());
+        tearSegments(young);
+        storage = on(young);
+        Fixture.start(storage);
+        write(1, 3);
+        storage.close();
+        assertThat(empty.durable()).isEqualTo(empty.start());
+
+        manifest.write(empty.encode());
+
+        assertThatThrownBy(() -> Fixture.contents(young)).hasMessageContaining("MANIFEST is an old copy");
+    }
+
+    private static void tearSegments(MemoryDisk disk) {
+        disk.journals().stream()
+                .map(disk::bytes)
+                .filter(bytes -> bytes.length > SegmentHeader.BYTES + 2_000 && bytes[48] != 0)
+                .forEach(bytes -> bytes[SegmentHeader.BYTES + 2_000] = 1);
+    }
+
     /**
      * A segment without valid records begins at the same journal position as the next segment. To create such a
      * segment, the test lets recovery copy a segment's records to a new segment, and kills the process before the old
-     * segment is truncated.
+     * segment is truncated. Each further kill can leave one more such segment.
      */
-    @Test
-    void a_segment_that_was_sealed_without_valid_records_is_recognized_as_trimmed() throws Exception {
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void segments_that_were_sealed_without_valid_records_are_recognized_as_trimmed(int kills) throws Exception {
         for (int operation = 0; operation < 60; operation++) {
             storage.close();
             MemoryDisk young = new MemoryDisk();
@@ -159,21 +190,19 @@ class TrimTest extends SmallSegments {
             slot = 0;
             write(1, 3);
             storage.close();
-            String last = young.journals().stream()
-                    .filter(name -> young.bytes(name)[48] != 0)
-                    .findAny()
-                    .orElseThrow();
-            young.bytes(last)[SegmentHeader.BYTES + 2_000] ^= 1; // simulates a torn write
-            young.powerFailsAt = young.operations + operation; // simulates a killed process, not a power loss
-            storage = on(young);
-            try {
-                Fixture.start(storage);
-            } catch (MemoryDisk.PowerLoss killed) {
-                young.processEnds();
+            for (int kill = 0; kill < kills; kill++) {
+                tearSegments(young);
+                young.powerFailsAt = young.operations + operation; // simulates a killed process, not a power loss
+                storage = on(young);
+                try {
+                    Fixture.start(storage);
+                } catch (MemoryDisk.PowerLoss killed) {
+                    young.processEnds();
+                }
+                young.powerFailsAt = Integer.MAX_VALUE;
+                storage.close();
+                background.clear();
             }
-            young.powerFailsAt = Integer.MAX_VALUE;
-            storage.close();
-            background.clear();
             storage = on(young);
             assertThat(Fixture.start(storage)).hasSize(2);
             write(1, 1);

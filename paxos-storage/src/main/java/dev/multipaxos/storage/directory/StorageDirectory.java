@@ -469,7 +469,7 @@ public final class StorageDirectory {
         }
         List<SegmentHeader> unlisted = new ArrayList<>();
         for (String name : names) {
-            if (!expected.contains(name) && isOmitted(disk, name, there, listed, found, unlisted::add)) {
+            if (!expected.contains(name) && isOmitted(disk, name, listed, found, unlisted::add)) {
                 throw StorageErrors.damaged(disk.describe(name), OMITTED);
             }
         }
@@ -489,7 +489,7 @@ public final class StorageDirectory {
         for (String name : names) {
             if (Segment.isName(name) && !sealed.contains(name)) {
                 try (DiskFile file = Segment.open(disk, name)) {
-                    if (SegmentHeader.isAbandoned(file) && !isTrimmed(disk, name, Set.copyOf(names), listed, found)) {
+                    if (SegmentHeader.isAbandoned(file) && !isTrimmed(disk, name, listed, found)) {
                         return name;
                     }
                 }
@@ -499,20 +499,14 @@ public final class StorageDirectory {
     }
 
     /** {@return whether an unlisted file is a segment that the manifest should list} */
-    public static boolean isOmitted(Disk disk, String name, Set<String> names, Manifest listed, IdentityFile found)
-            throws IOException {
-        return isOmitted(disk, name, names, listed, found, header -> {});
+    public static boolean isOmitted(Disk disk, String name, Manifest listed, IdentityFile found) throws IOException {
+        return isOmitted(disk, name, listed, found, header -> {});
     }
 
     private static boolean isOmitted(
-            Disk disk,
-            String name,
-            Set<String> names,
-            Manifest listed,
-            IdentityFile found,
-            Consumer<SegmentHeader> headers)
+            Disk disk, String name, Manifest listed, IdentityFile found, Consumer<SegmentHeader> headers)
             throws IOException {
-        return Segment.isName(name) && hasRecords(disk, name, headers) && !isTrimmed(disk, name, names, listed, found);
+        return Segment.isName(name) && hasRecords(disk, name, headers) && !isTrimmed(disk, name, listed, found);
     }
 
     /**
@@ -530,29 +524,16 @@ public final class StorageDirectory {
 
     /**
      * Returns whether a file is a trimmed segment: it belongs to this directory's journal and precedes all listed
-     * segments.
+     * segments. A segment without valid records starts at the same journal position as its successor. A segment that
+     * is newer than the manifest cannot start there once the manifest has marked a later position as durable.
      */
-    private static boolean isTrimmed(Disk disk, String name, Set<String> names, Manifest listed, IdentityFile found)
-            throws IOException {
+    private static boolean isTrimmed(Disk disk, String name, Manifest listed, IdentityFile found) throws IOException {
         SegmentHeader header = header(disk, name);
         return header != null
                 && header.belongsTo(found, header.segment())
                 && Segment.name(header.segment()).equals(name)
-                && (header.logicalStart() < listed.start() || isEmptyBefore(disk, header, listed, names));
-    }
-
-    /**
-     * Returns whether a segment is an empty predecessor of the first listed segment. A segment without valid records
-     * starts at the same journal position as its successor.
-     */
-    private static boolean isEmptyBefore(Disk disk, SegmentHeader header, Manifest listed, Set<String> names)
-            throws IOException {
-        String name = Segment.name(listed.segments().get(0));
-        SegmentHeader first = header(disk, names.contains(name) ? name : TailCopy.unfinished(name));
-        return first != null
-                && first.logicalStart() == header.logicalStart()
-                && first.previousSegment() == header.segment()
-                && first.previousEnd() == SegmentHeader.BYTES;
+                && (header.logicalStart() < listed.start()
+                        || (header.logicalStart() == listed.start() && listed.durable() > listed.start()));
     }
 
     private static @Nullable SegmentHeader header(Disk disk, String name) throws IOException {

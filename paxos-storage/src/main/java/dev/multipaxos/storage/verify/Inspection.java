@@ -170,11 +170,10 @@ public final class Inspection {
      * is consistent but incomplete.
      */
     private void omitted(IdentityFile identityFile, Manifest manifest) {
-        Set<String> there = new HashSet<>(names);
         Set<String> listed = manifest.names();
         for (String name : names) {
             try {
-                if (!listed.contains(name) && StorageDirectory.isOmitted(disk, name, there, manifest, identityFile)) {
+                if (!listed.contains(name) && StorageDirectory.isOmitted(disk, name, manifest, identityFile)) {
                     visitor.damage(name, 0, StorageDirectory.OMITTED);
                 }
             } catch (IOException e) {
