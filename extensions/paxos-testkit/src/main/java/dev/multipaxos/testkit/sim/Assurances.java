@@ -170,11 +170,12 @@ final class Assurances {
         String claim = "safe to stop: member " + member + " was safe to stop";
         SimulatedProcess process = simulation.node(member);
         boolean lacksStore = cluster.hasStore(member) && process.disk().areStoresMissing();
+        boolean hasHungDisk = faults.hasHungDisk(member);
         checkOthersServe(member, () -> faults.stop(member), claim);
         check(!lacksStore, () -> claim + ", but the files of its store are gone");
         Exemptions.prepareRestart(faults, member);
         cluster.start(member);
-        if (!process.isUp() && Exemptions.mayFailToRestart(process)) {
+        if (!process.isUp() && Exemptions.mayFailToRestart(process, hasHungDisk)) {
             return;
         }
         check(

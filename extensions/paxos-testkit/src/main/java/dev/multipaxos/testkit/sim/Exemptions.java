@@ -38,9 +38,13 @@ final class Exemptions {
                         && cluster.health(other).isReady());
     }
 
-    /** A member does not know of corrupt bytes until it reads them, which may be at its next start. */
-    static boolean mayFailToRestart(SimulatedProcess member) {
-        return member.disk().hasCorruptBytes();
+    /**
+     * A member does not know of corrupt bytes until it reads them, which may be at its next start. While its disk
+     * hangs, it does not see that files were deleted from its data directory either.
+     */
+    static boolean mayFailToRestart(SimulatedProcess member, boolean hadHungDisk) {
+        return member.disk().hasCorruptBytes()
+                || (hadHungDisk && !member.disk().lostFiles().isEmpty());
     }
 
     /** A restart does not repair a member's own links or free its disk. */

@@ -72,7 +72,13 @@ final class ImpostorFaults {
     void startTwin(SimulatedNode node, SplittableRandom random) {
         if (random.nextBoolean()) {
             withOldCopy(node, random, copy -> beside(node, Impostor.COPIED_TWIN, copy, random));
-        } else if (mayStrike(node) && othersKnow(node, 1)) {
+        } else {
+            startEmptyTwin(node, random);
+        }
+    }
+
+    void startEmptyTwin(SimulatedNode node, SplittableRandom random) {
+        if (mayStrike(node) && othersKnow(node, 1)) {
             beside(node, Impostor.EMPTY_TWIN, new SimulatedDisk("empty"), random);
         }
     }

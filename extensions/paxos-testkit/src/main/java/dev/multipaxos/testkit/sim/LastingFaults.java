@@ -124,6 +124,10 @@ final class LastingFaults {
                 && simulation.nodes().stream().noneMatch(LastingFaults::hasDiskFault);
     }
 
+    boolean hasHungDisk(int member) {
+        return hungDisks.contains(member);
+    }
+
     boolean hasHungStateMachine() {
         return !hungMachines.isEmpty();
     }

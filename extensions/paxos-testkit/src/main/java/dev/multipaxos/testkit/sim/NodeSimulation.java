@@ -249,8 +249,8 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
     }
 
     @Override
-    boolean endsAtHandshake(int connector, int target) {
-        return impostorFaults.haveMet(node(connector), node(target));
+    boolean endsAtHandshake(SimulatedProcess connector, SimulatedProcess target) {
+        return impostorFaults.haveMet((SimulatedNode) connector, (SimulatedNode) target);
     }
 
     // ---- services for the components ----

@@ -63,7 +63,7 @@ abstract class SimulatedCluster<P extends SimulatedProcess> {
      * {@return whether the simulation stopped one of the two processes after their successful handshake} The simulation
      * usually does this when a peer has admitted an {@link Impostor}.
      */
-    boolean endsAtHandshake(int connector, int target) {
+    boolean endsAtHandshake(SimulatedProcess connector, SimulatedProcess target) {
         return false;
     }
 

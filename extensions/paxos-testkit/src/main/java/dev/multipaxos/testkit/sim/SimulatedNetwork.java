@@ -375,7 +375,7 @@ final class SimulatedNetwork {
             } else if (!peer.isUp() || peer.pausedUntil() > simulation.now() || !isOpen(node.id(), peer.id())) {
                 connectLater(connector, peer.id());
             } else if (isAdmitted(connector, peer.transport())) {
-                if (simulation.endsAtHandshake(node.id(), peer.id())) {
+                if (simulation.endsAtHandshake(node, peer)) {
                     return;
                 }
                 admitted[node.id()][peer.id()] = peer.incarnationNumber();

@@ -102,6 +102,17 @@ class AssurancesTest {
     }
 
     @Test
+    void a_member_whose_disk_hangs_may_be_stopped_although_it_cannot_check_its_files() {
+        run(idle(HUNG_DISK.at(1), DELETED_FILE.at(1), DELETED_FILE.at(1)));
+        run(busy(HUNG_DISK.at(1), DELETED_FILE.at(1), DELETED_FILE.at(1)));
+    }
+
+    @Test
+    void a_member_whose_disk_hangs_is_not_safe_to_stop_if_its_store_was_deleted() {
+        run(idle(HUNG_DISK.at(1), DELETED_STORE.at(1)), Counters.stored());
+    }
+
+    @Test
     void an_idle_witness_replaces_its_lost_files() {
         nodes(NODES + ",force=WITNESS", MAJORITIES, new Registers(), seed -> true)
                 .freezing(idle(DELETED_FILE.at(3), DELETED_FILE.at(3), DELETED_FILE.at(3)))
