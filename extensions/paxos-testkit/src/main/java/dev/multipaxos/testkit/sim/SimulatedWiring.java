@@ -158,6 +158,8 @@ final class SimulatedWiring implements Wiring {
                     checkStamp(accept, batch);
                 } else if (message instanceof Message.Prepare prepare && node.impostor() == null) {
                     outages.onPrepare(prepare, node.clock().nanoTime());
+                } else if (message instanceof Message.Heartbeat) {
+                    observeStateTime(); // A leader's clock runs on from that time, even if it proposes nothing.
                 }
                 if (node.impostor() == null) {
                     invariantChecker.checkSent(facts, message);
@@ -201,11 +203,7 @@ final class SimulatedWiring implements Wiring {
         if (invariantChecker.consensus().isProposed(accept.slot(), batch)) {
             return;
         }
-        if (machine.slot() > 0) {
-            observeLogTime(invariantChecker
-                    .sessions()
-                    .logTimeMillis(machine.slot())); // The log time may have come from a snapshot.
-        }
+        observeStateTime();
         long ahead = batch.stampMillis() - logTime();
         boolean renews = keepsAlive(batch);
         outages.onNewBatch(accept, batch, renews, machine.slot(), node.clock().nanoTime());
@@ -231,6 +229,13 @@ final class SimulatedWiring implements Wiring {
     private long logTime() {
         long passed = (node.clock().nanoTime() - logNanos) / 1_000_000 + 1;
         return logMillis + passed + passed / STAMP_SLEW;
+    }
+
+    /** Observes the log time of the state, which may have come from a snapshot. */
+    private void observeStateTime() {
+        if (machine.slot() > 0) {
+            observeLogTime(invariantChecker.sessions().logTimeMillis(machine.slot()));
+        }
     }
 
     private void observeLogTime(long millis) {
