@@ -74,11 +74,19 @@ final class GroupView {
         return node.commitObstacle(node.assembly().leadership().view().leader(), member -> !entry.isReplaced(member));
     }
 
-    /** Ends the time without a leader if this host can commit through the known one. It is called once a second. */
+    /**
+     * Ends the time without a leader if this host can commit through the known one. It is called once a second, and
+     * when slots are chosen. Those alone prove nothing, because they also reach a host that the leader does not hear.
+     */
     void confirmLeader(GroupRuntime<?, ?> node, GroupEntry entry) {
         if (leader != 0 && !wasServed) {
             wasServed = commitObstacle(node, entry).isEmpty();
         }
+    }
+
+    /** {@return whether slots were chosen since the last {@link #update}} */
+    boolean isBehind(Replica replica) {
+        return replica.chosenUpTo() > chosenUpTo;
     }
 
     void opened(long upTo, long nowNanos) {
@@ -90,7 +98,6 @@ final class GroupView {
 
     void update(Replica replica, long nowNanos) {
         int known = Placement.hostOf(replica.leader());
-        wasServed |= replica.chosenUpTo() > chosenUpTo && leader != 0;
         if (known != leader) {
             if (known == 0 && wasServed) {
                 unservedNanos = nowNanos;

@@ -264,14 +264,19 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     /** Updates the measurements that are taken once a second. */
     void measure() {
         view.count();
+        confirmLeader();
         Open<S, C, R> now = open;
-        if (now != null) {
-            view.confirmLeader(now.node(), entry);
-        }
         reportStalled(
                 now == null
                         ? failure != null
                         : now.node().assembly().voteObstacles().isStalled(loop.nowNanos()));
+    }
+
+    void confirmLeader() {
+        Open<S, C, R> now = open;
+        if (now != null) {
+            view.confirmLeader(now.node(), entry);
+        }
     }
 
     /** Lets the other hosts know whether this replica can vote. A quiescent group would not notice that by itself. */

@@ -293,6 +293,9 @@ final class RunningGroup {
         }
         quiescence.claim(false);
         work.afterTurn(loop.nowNanos());
+        if (view.isBehind(replica)) {
+            owner.confirmLeader();
+        }
         view.update(replica, loop.nowNanos());
         count(hasOnlyApplyWork ? 0 : apply.backlogBytes());
         if (!afterSnapshot.isEmpty() && !parts.snapshots().isTaking()) {

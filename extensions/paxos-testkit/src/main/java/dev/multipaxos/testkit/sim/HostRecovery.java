@@ -18,6 +18,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -271,10 +272,10 @@ final class HostRecovery {
     void checkAllQuiescent() {
         List<Settling> waiting =
                 new ArrayList<>(groups().stream().map(Settling::new).toList());
-        // Allow more time if clocks have jumped. A clock that jumps ahead looks like an outage. After repeated outages,
-        // a leader advances log time with further proposals until the sessions of dead clients have expired.
+        // After repeated outages, a leader advances log time with further proposals until the sessions of dead clients
+        // have expired. That may begin during this check if a clock has jumped ahead, which looks like an outage.
         Scenario scenario = world.scenario();
-        boolean hadOutages = scenario != null && scenario.has(Fault.CLOCK_JUMP);
+        boolean hadOutages = awaitsDeadSession() || (scenario != null && scenario.has(Fault.CLOCK_JUMP));
         Duration limit =
                 SimulatedHosts.TIMEOUT.plus(hadOutages ? onSlowestClock(Timing.SESSION_TIMEOUT) : Duration.ZERO);
         Set<Settling> periodic = new HashSet<>();
@@ -312,6 +313,19 @@ final class HostRecovery {
             // This also covers the replicas of groups that the catalog no longer lists.
             world.await("all hosts are silent", limit, this::isSilent);
         }
+    }
+
+    /** {@return whether the session table of a group has a timer, which is due before that of the state machine} */
+    private boolean awaitsDeadSession() {
+        return world.up().stream()
+                .flatMap(host -> host.runtime().groups().stream())
+                .map(HostedGroup::running)
+                .filter(Objects::nonNull)
+                .anyMatch(open -> {
+                    Instant own = open.machine().nextTimer();
+                    return open.node().assembly().execution().timerMillis()
+                            < (own == null ? Long.MAX_VALUE : own.toEpochMilli());
+                });
     }
 
     private boolean hasTimers() {

@@ -261,7 +261,8 @@ public final class GroupSurvey {
      * @param backlogBytes the size of the commands that wait for the state machines
      */
     public HostStatus status(int applyThreads, long backlogBytes, List<String> placementProblems) {
-        if (opening + stopped + leaderless >= groups) { // The host's readiness depends on the groups that are new here.
+        if (replicaSets.values().stream().allMatch(counts -> counts.unavailable == counts.groups)) {
+            // The host's readiness depends on the groups that are new here.
             slowToOpen.forEach(group -> flag(true, Reason.GROUPS_HANGING, group.ageSeconds(), group));
         }
         List<AffectedGroups> all = new ArrayList<>();

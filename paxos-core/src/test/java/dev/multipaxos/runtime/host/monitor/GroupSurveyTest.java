@@ -218,6 +218,26 @@ class GroupSurveyTest {
     }
 
     @Test
+    void a_new_group_that_does_not_open_is_no_reason_to_be_ready_while_the_others_hang_or_lag() {
+        Consumer<Group> lastIsNew = group -> {
+            if (group.name.equals("g1")) {
+                group.state = State.OPENING;
+                group.isRecovered = false;
+                group.age = 20;
+                group.executing = 0;
+                group.lag = 0;
+            }
+        };
+        List<Consumer<Group>> faults = List.of(group -> group.executing = 20, group -> group.lag = 20);
+
+        for (Consumer<Group> fault : faults) {
+            assertThat(survey(2, fault.andThen(lastIsNew)).health().has(Reason.NO_GROUP_SERVES))
+                    .isTrue();
+        }
+        assertThat(survey(2, lastIsNew).health().has(Reason.NO_GROUP_SERVES)).isFalse();
+    }
+
+    @Test
     void a_move_is_stuck_sooner_if_its_destination_is_unreachable() {
         Consumer<Group> toFour = group -> group.entry = group.entry.movingTo(List.of(1, 2, 4), 2);
         Consumer<Group> toFive = group -> group.entry = group.entry.movingTo(List.of(1, 2, 5), 2);

@@ -82,6 +82,43 @@ class HostQuiescenceTest {
     }
 
     @Test
+    void a_group_that_handles_ended_sessions_becomes_quiescent_once_a_dead_one_has_expired() {
+        world.retention = world.retention.withSnapshotEveryBytes(64 << 20);
+        bootstrapWithLongTicks();
+        int group = world.create(Ledger.Kind.HOLDING, "a");
+        for (int outage = 0; outage < 3; outage++) {
+            restartAndPropose("a");
+        }
+
+        new HostRecovery(world).checkAllQuiescent();
+
+        assertThat(count(group, HostInvariantChecker.SESSION_ENDED)).isPositive();
+    }
+
+    /** The follower learns the slots of each write, and then loses the leader, which becomes quiescent without it. */
+    @Test
+    @Tag("slow")
+    void a_follower_that_its_leader_does_not_hear_stays_unready_between_rare_writes() {
+        world.bootstrap(3);
+        int leader = world.host(1).runtime().status().catalogLeader() % 3 + 1;
+        int mute = leader % 3 + 1; // It keeps the catalog's leader.
+        world.network.cut(mute, leader);
+        world.create(Ledger.Kind.SMALL, "a");
+        world.lead(leader, "a");
+
+        for (int write = 0; write < 10; write++) {
+            world.await(world.propose(leader, "a"));
+            for (int look = 0; look < 60; look++) {
+                world.pass(Duration.ofMillis(50));
+                if (write >= 7) {
+                    assertThat(world.host(mute).runtime().status().health().isReady())
+                            .isFalse();
+                }
+            }
+        }
+    }
+
+    @Test
     @Tag("slow")
     void a_quiescent_group_wakes_for_its_timer_even_an_hour_later() {
         bootstrapWithLongTicks();
