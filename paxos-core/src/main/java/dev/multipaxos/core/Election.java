@@ -237,6 +237,11 @@ final class Election {
         supports = 0;
     }
 
+    /** Returns whether this node is giving a candidate, which may be itself, time to win. */
+    boolean isSupporting() {
+        return supportTicks > 0;
+    }
+
     /** Returns whether this node must not campaign yet, because it supports another candidate. */
     boolean supportsOther() {
         return supportTicks > 0 && candidate != self;

@@ -696,6 +696,14 @@ public final class Replica {
     }
 
     /**
+     * {@return whether this member refuses pre-votes to give one candidate time to win} Only ticks end that time, so
+     * the replica needs them even if it cannot win an election itself.
+     */
+    public boolean supportsCandidate() {
+        return election.isSupporting();
+    }
+
+    /**
      * {@return whether no election, recovery, leadership transfer or membership change is in progress at this member}
      */
     public boolean isUndisturbed() {

@@ -70,6 +70,7 @@ final class PeerMessageDispatcher implements PeerFrames {
         this.shortcut = new SnapshotShortcut(
                 parts.apply(),
                 parts.snapshots(),
+                parts.network()::isWitness,
                 (to, request) -> {
                     if (parts.network().supports(to, FeatureLevels.MEMBERS)) {
                         parts.network().send(to, request);

@@ -171,8 +171,10 @@ final class Quiescence {
             boolean isDeposed = heard != null && replica.ballot().isBelow(heard.ballot());
             return replica.isAtRest() && !isDeposed && hasQuorum(0);
         }
-        // Without ticks, the replica would never forget a leader that has stepped down.
-        return heard == null ? replica.leader() == 0 && !canElect() : replica.isAtRest() && agreesWith(heard);
+        // Without ticks, the replica would never forget a leader that has stepped down, or a candidate that cannot win.
+        return heard == null
+                ? replica.leader() == 0 && !replica.supportsCandidate() && !canElect()
+                : replica.isAtRest() && agreesWith(heard);
     }
 
     /**

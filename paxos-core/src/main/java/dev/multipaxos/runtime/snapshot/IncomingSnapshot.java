@@ -142,6 +142,14 @@ final class IncomingSnapshot {
         }
     }
 
+    /** Ends the back-off if the provider was silent for as long as the shortest interval between retries. */
+    void onProviderHeard(long silentNanos, long nowNanos) {
+        if (Math.min(silentNanos, nowNanos - progressNanos) >= RETRY_NANOS_MIN) {
+            retryNanos = RETRY_NANOS_MIN;
+            retry(nowNanos);
+        }
+    }
+
     private void retry(long nowNanos) {
         if (losesChunks) {
             losesChunks = false;

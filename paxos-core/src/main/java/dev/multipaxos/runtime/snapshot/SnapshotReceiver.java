@@ -126,7 +126,10 @@ final class SnapshotReceiver {
             return;
         }
         offers.values().removeIf(old -> nowNanos - old.heardNanos() >= OFFER_NANOS_MAX); // Its member may be gone.
-        offers.put(from, new Offered(id, nowNanos));
+        Offered last = offers.put(from, new Offered(id, nowNanos));
+        if (incoming != null && !installing && incoming.from() == from) {
+            incoming.onProviderHeard(last == null ? OFFER_NANOS_MAX : nowNanos - last.heardNanos(), nowNanos);
+        }
         boolean isOfHost = HostedSnapshots.isHosted(store) || group == BootstrapConfig.CATALOG;
         boolean isCheap = atOnce || (isOfHost && id.bytes() <= HostedSnapshots.SMALL_BYTES_MAX);
         if (incoming == null && nowNanos >= notBeforeNanos && (isCheap || nowNanos - executedNanos >= STALLED_NANOS)) {

@@ -9,6 +9,7 @@ import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,15 +55,21 @@ public final class SnapshotShortcut implements Deadlines.Task {
 
     private final Applier apply;
     private final Snapshots snapshots;
+    private final IntPredicate isWitness;
     private final BiConsumer<Integer, ControlMessage> network;
     private @Nullable CatchUp current;
     private Set<Integer> offerers = Set.of(); // The members that have offered this empty member a snapshot.
 
     public SnapshotShortcut(
-            Applier apply, Snapshots snapshots, BiConsumer<Integer, ControlMessage> network, Deadlines deadlines) {
+            Applier apply,
+            Snapshots snapshots,
+            IntPredicate isWitness,
+            BiConsumer<Integer, ControlMessage> network,
+            Deadlines deadlines) {
         deadlines.whileActive(this);
         this.apply = apply;
         this.snapshots = snapshots;
+        this.isWitness = isWitness;
         this.network = network;
     }
 
@@ -70,7 +77,8 @@ public final class SnapshotShortcut implements Deadlines.Task {
      * Measures a part of the log.
      *
      * @return false if the part must be dropped. After the first request, the log pauses for up to a second, so that a
-     *     small snapshot does not have to compete with it. The restore of any member's snapshot ends the pause
+     *     small snapshot does not have to compete with it. The restore of any member's snapshot ends the pause.
+     *     There is none for a witness, which cannot take a snapshot
      */
     public boolean admits(int from, CatchUpReply reply, long nowNanos) {
         // A provider would have to copy its whole store, only to learn whether that copy is cheaper.
@@ -93,6 +101,7 @@ public final class SnapshotShortcut implements Deadlines.Task {
         onDeadline(nowNanos);
         return !now.hasAsked
                 || now.hasDeclined
+                || isWitness.test(now.provider)
                 || snapshots.installedSlot() > now.startSlot
                 || nowNanos - now.firstAskedNanos >= PAUSE_NANOS_MAX;
     }

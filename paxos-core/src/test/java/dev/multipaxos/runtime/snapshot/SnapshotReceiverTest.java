@@ -135,6 +135,26 @@ class SnapshotReceiverTest {
     }
 
     @Test
+    void a_silent_provider_is_asked_again_as_soon_as_it_is_heard() {
+        offer(1, id);
+        for (int seconds : List.of(1, 2, 4, 1)) {
+            pass(seconds * SECOND);
+        }
+        host.controlMessages.clear();
+
+        offer(1, id);
+        assertThat(host.controlMessages).containsExactly(request(0, 1));
+
+        for (int offers = 0; offers < 4; offers++) {
+            pass(SECOND / 5);
+            offer(1, id);
+        }
+        assertThat(host.controlMessages)
+                .as("a provider that is heard may be slow")
+                .hasSize(1);
+    }
+
+    @Test
     void a_fetch_in_progress_is_not_abandoned_for_a_stale_or_obsolete_offer() {
         offer(1, theirs.put(70, new byte[BYTES]));
         offer(2, theirs.put(60, new byte[10]));

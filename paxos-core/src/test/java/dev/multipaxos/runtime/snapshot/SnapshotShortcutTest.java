@@ -16,8 +16,13 @@ class SnapshotShortcutTest {
     private final SnapshottingNode node =
             new SnapshottingNode(new SnapshotsInMemory(), SnapshottingNode.RETENTION, SnapshottingNode.NEW);
     private final List<ControlMessage> sent = new ArrayList<>();
+    private boolean isWitness;
     private final SnapshotShortcut shortcut = new SnapshotShortcut(
-            node.apply, node.snapshots(), (to, request) -> sent.add(request), node.loop.deadlines());
+            node.apply,
+            node.snapshots(),
+            member -> isWitness,
+            (to, request) -> sent.add(request),
+            node.loop.deadlines());
 
     private boolean admits(long slot, long nowNanos) {
         return shortcut.admits(
@@ -34,6 +39,13 @@ class SnapshotShortcutTest {
     void the_log_resumes_if_no_snapshot_arrives() {
         assertThat(admits(1, SnapshotShortcut.PAUSE_NANOS_MAX - 1)).isFalse();
         assertThat(admits(1, SnapshotShortcut.PAUSE_NANOS_MAX)).isTrue();
+    }
+
+    @Test
+    void the_log_does_not_pause_for_a_witness_which_cannot_take_a_snapshot() {
+        isWitness = true;
+
+        assertThat(admits(1, 1)).isTrue();
     }
 
     @Test

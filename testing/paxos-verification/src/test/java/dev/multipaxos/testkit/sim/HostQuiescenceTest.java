@@ -9,6 +9,8 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests when the groups of simulated hosts become quiescent (stop sending messages), which events wake the groups, and
@@ -221,6 +223,26 @@ class HostQuiescenceTest {
         world.network.heal();
         new HostRecovery(world).checkAllQuiescent();
         assertThat(world.witness.prepares()).isEqualTo(prepares);
+    }
+
+    /** Two hosts cannot elect a leader and become quiescent. Only the third reaches a quorum, which needs them both. */
+    @ParameterizedTest
+    @CsvSource({"2, 3", "2, 4", "3, 2", "3, 4", "4, 2", "4, 3"})
+    @Tag("slow")
+    void a_quiescent_replica_does_not_keep_supporting_a_candidate_that_cannot_win(int mute, int deaf) {
+        world.witnesses.add(mute);
+        world.bootstrap(4);
+        SteppedHost first = world.host(1);
+        world.await(first.calls().create(first.type(Ledger.Kind.SMALL), "a", 4));
+        world.lead(1, "a");
+        world.network.cut(mute, deaf);
+        world.pass(Duration.ofSeconds(20));
+        world.await(world.propose(1, "a"));
+
+        first.kill();
+
+        var unused = world.propose(deaf, "a");
+        world.await(world.propose(9 - mute - deaf, "a"));
     }
 
     @Test
