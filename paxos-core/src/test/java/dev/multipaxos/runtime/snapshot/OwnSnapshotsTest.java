@@ -148,7 +148,7 @@ class OwnSnapshotsTest {
         node.needed = 6;
         node.isWriteStuck = true;
         node.executeUpTo(6);
-        node.ask();
+        var unused = node.ask();
         for (int hundreds = 1; hundreds <= bytes / 100; hundreds++) {
             node.executeUpTo(6 + hundreds);
             node.grow(100);
