@@ -2,6 +2,7 @@ package dev.multipaxos.storage;
 
 import static dev.multipaxos.storage.Fixture.FOUNDING;
 import static dev.multipaxos.storage.Fixture.NODE;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,7 +11,9 @@ import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.StorageException.Code;
 import dev.multipaxos.storage.Fixture.Stored;
 import dev.multipaxos.storage.directory.MemoryDisk;
+import dev.multipaxos.storage.disk.DiskFile;
 import dev.multipaxos.storage.format.Manifest;
+import dev.multipaxos.storage.format.Segment;
 import dev.multipaxos.storage.format.SegmentHeader;
 import dev.multipaxos.storage.io.RedundantFile;
 import java.util.ArrayList;
@@ -155,16 +158,25 @@ class TrimTest extends SmallSegments {
         storage.close();
         RedundantFile manifest = new RedundantFile(young, Manifest.FILE, Manifest.MAGIC, Manifest.FORMAT);
         Manifest empty = Manifest.decode(manifest.read());
-        tearSegments(young);
+        young.bytes(Segment.name(empty.segments().get(0)))[SegmentHeader.BYTES + 2_000] = 1; // simulates a torn write
         storage = on(young);
         Fixture.start(storage);
-        write(1, 3);
+        write(1, 1);
         storage.close();
         assertThat(empty.durable()).isEqualTo(empty.start());
+        List<Long> starts = new ArrayList<>();
+        for (long segment : Manifest.decode(manifest.read()).segments()) {
+            try (DiskFile file = young.open(Segment.name(segment), false)) {
+                starts.add(requireNonNull(SegmentHeader.read(file, "")).logicalStart());
+            }
+        }
+        assertThat(starts)
+                .as("only the second segment has records, and it begins where the first does")
+                .containsExactly(0L, 0L);
 
         manifest.write(empty.encode());
 
-        assertThatThrownBy(() -> Fixture.contents(young)).hasMessageContaining("MANIFEST is an old copy");
+        assertThatThrownBy(() -> Fixture.contents(young)).hasMessageContaining("MANIFEST does not list it");
     }
 
     private static void tearSegments(MemoryDisk disk) {
