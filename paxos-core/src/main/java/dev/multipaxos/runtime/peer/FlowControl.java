@@ -101,12 +101,7 @@ public final class FlowControl implements Driver.Network {
         }
         int bytes = accept.value().bytes() + HEADER_BYTES;
         if (!link.window().admits(bytes)) {
-            return link.window().keep(bytes, () -> {
-                // This member may have moved on to a higher ballot while the proposal was waiting.
-                if (!accept.ballot().isBelow(preparedBallot)) {
-                    outbox.offer(to, accept);
-                }
-            });
+            return keep(link.window(), bytes, accept.ballot(), () -> outbox.offer(to, accept));
         }
         boolean isQueued = outbox.offer(to, accept);
         link.afterWindowed(links.nowNanos());
@@ -126,9 +121,18 @@ public final class FlowControl implements Driver.Network {
             }
             outbox.offer(to, takeOver);
         };
-        if (window.isEmpty() || !window.keep(HEADER_BYTES, send)) {
+        if (window.isEmpty() || !keep(window, HEADER_BYTES, takeOver.ballot(), send)) {
             outbox.offer(to, takeOver);
         }
+    }
+
+    /** Lets messages wait for the window. They are dropped if this member prepares a higher ballot meanwhile. */
+    private boolean keep(SendWindow window, int bytes, Ballot ballot, Runnable send) {
+        return window.keep(bytes, () -> {
+            if (!ballot.isBelow(preparedBallot)) {
+                send.run();
+            }
+        });
     }
 
     private void sendChosen(int to, CatchUpReply reply) {

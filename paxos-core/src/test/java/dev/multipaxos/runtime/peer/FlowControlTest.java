@@ -1,0 +1,103 @@
+package dev.multipaxos.runtime.peer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.multipaxos.Timing;
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Ballot;
+import dev.multipaxos.core.Message;
+import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.HeapSnapshots;
+import dev.multipaxos.runtime.journal.JournalMetadata;
+import dev.multipaxos.runtime.journal.JournalWriter;
+import dev.multipaxos.runtime.loop.Mailbox;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.loop.TurnClock;
+import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.peer.ControlMessage.Probe;
+import dev.multipaxos.wire.peer.PeerCodec;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests what becomes of a leader's messages that wait for the full window of a link. */
+class FlowControlTest {
+    private static final int PEER = 2;
+    private static final NodeIdentity IDENTITY =
+            NodeIdentity.of(1, HeapSnapshots.FOUNDING, Bytes.utf8("founding"), 1, 1, 1);
+    private static final Ballot BALLOT = new Ballot(1, 1);
+    private static final Message ACCEPT = new Message.Accept(BALLOT, 1, new Value.NoOp(), 0);
+    private static final Message HEARTBEAT = new Message.Heartbeat(BALLOT, 1, 0, 0);
+    private static final Message TAKE_OVER = new Message.TakeOver(BALLOT);
+
+    private final List<Object> sent = new ArrayList<>();
+    private final List<Probe> probes = new ArrayList<>();
+    private final JournalWriter journal =
+            new JournalWriter(port(DurableStorage.class), 1, new JournalMetadata(), new Mailbox<>(1 << 20));
+    private final PeerLinks links = new PeerLinks(Timing.defaults(), new TurnClock(TimeSource.SYSTEM));
+    private final LinkState link = links.link(PEER);
+    private final FlowControl flow = new FlowControl(
+            new Outbox(port(Transport.class), IDENTITY, journal, node -> false, links),
+            node -> FeatureLevels.STANDARD,
+            Timing.defaults(),
+            64);
+
+    /** Returns a stub that only records the headers of the frames sent to the transport. */
+    private <T> T port(Class<T> port) {
+        InvocationHandler handler = (proxy, method, arguments) -> switch (method.getName()) {
+            case "durablePosition" -> 0L;
+            case "space" -> DiskSpace.PLENTY;
+            case "send" -> sent.add(arguments[1]);
+            default -> null;
+        };
+        return port.cast(Proxy.newProxyInstance(port.getClassLoader(), new Class<?>[] {port}, handler));
+    }
+
+    @BeforeEach
+    void transferLeadershipOverFullWindow() {
+        link.onConnected(true, probes::add, links.nowNanos());
+        assertThat(link.window().admits(1 << 20)).isTrue();
+        link.afterWindowed(links.nowNanos() + 1);
+
+        Stream.of(ACCEPT, HEARTBEAT, TAKE_OVER).forEach(message -> flow.send(PEER, message));
+    }
+
+    @Test
+    void a_transfer_follows_the_waiting_proposals_and_a_repeated_heartbeat() {
+        assertSent(HEARTBEAT);
+
+        openWindow();
+
+        assertSent(HEARTBEAT, ACCEPT, HEARTBEAT, TAKE_OVER);
+    }
+
+    @Test
+    void waiting_messages_are_dropped_once_a_higher_ballot_is_prepared() {
+        Message prepare = new Message.Prepare(new Ballot(2, 1), 2);
+        flow.send(PEER, prepare);
+
+        openWindow();
+
+        assertSent(HEARTBEAT, prepare);
+    }
+
+    private void openWindow() {
+        long probedNanos = probes.get(probes.size() - 1).sentNanos();
+        link.onResponse(new Probe(probedNanos, false, true, 0), probedNanos + 1);
+        assertThat(link.window().isEmpty()).isTrue();
+    }
+
+    private void assertSent(Message... messages) {
+        assertThat(sent)
+                .isEqualTo(Stream.of(messages)
+                        .map(message -> PeerCodec.head(IDENTITY.envelope(PEER, journal.position()), message))
+                        .toList());
+    }
+}
