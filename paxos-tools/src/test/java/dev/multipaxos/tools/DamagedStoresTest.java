@@ -105,6 +105,7 @@ class DamagedStoresTest {
                 () -> ALL.stream().allMatch(id -> health(id).isReady()));
         member(1).create().run();
         writeUntilTrimmed();
+        awaitEqualStores();
         for (Path store : stores) {
             StoreDamage.keepEarlierCopy(store);
         }
@@ -230,6 +231,17 @@ class DamagedStoresTest {
             rows++;
             assertThat(found).as("the rows of member %d", id).isEqualTo(rows);
         }
+    }
+
+    /** A host trims its journal even while a group lacks its first slot. Such a store would have nothing to lose. */
+    private void awaitEqualStores() {
+        Await.until(
+                "every member has executed the rows",
+                () -> ALL.stream()
+                                .map(id -> member(id).executed().getAsLong())
+                                .distinct()
+                                .count()
+                        == 1);
     }
 
     private void awaitSafeToStop() {

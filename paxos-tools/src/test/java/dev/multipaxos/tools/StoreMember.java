@@ -32,11 +32,13 @@ import org.rocksdb.Statistics;
  * @param create creates the table or group, once per cluster
  * @param write adds a large row
  * @param writeAndCount adds a small row, and returns the number of rows
+ * @param executed returns the number of slots that this member has executed, in all groups
  */
 record StoreMember(
         Runnable create,
         Runnable write,
         LongSupplier writeAndCount,
+        LongSupplier executed,
         Supplier<NodeHealth> health,
         Supplier<StopSafety> safety,
         Runnable stop) {
@@ -99,6 +101,7 @@ record StoreMember(
                 () -> {},
                 () -> node.propose(LARGE).join(),
                 () -> node.propose("").join(),
+                () -> node.status().executedSlot(),
                 () -> node.status().health(),
                 () -> node.checkStopSafety(Cluster.LONG).join(),
                 node::close);
@@ -112,6 +115,7 @@ record StoreMember(
                 () -> host.create(type, "rows").join(),
                 () -> host.group(type, "rows").propose(LARGE).join(),
                 () -> host.group(type, "rows").propose("").join(),
+                () -> executed(host),
                 () -> host.status().health(),
                 () -> host.checkStopSafety(Cluster.LONG).join(),
                 host::close);
@@ -129,12 +133,20 @@ record StoreMember(
                     return client.view(view -> view.scan(client.table("rows", Codec.utf8(), Codec.utf8()))
                             .count());
                 },
+                () -> executed(server.host()),
                 () -> server.host().status().health(),
                 () -> server.host().checkStopSafety(Cluster.LONG).join(),
                 () -> {
                     client.close();
                     server.close();
                 });
+    }
+
+    private static long executed(PaxosHost host) {
+        return host.names().stream()
+                .map(host::replicaStatus)
+                .mapToLong(replica -> replica == null ? 0 : replica.executedSlot())
+                .sum();
     }
 
     private static void put(Ranges client, String value) {
@@ -155,6 +167,7 @@ record StoreMember(
                     return database.query(Consistency.LINEARIZABLE, "SELECT id FROM t")
                             .size();
                 },
+                () -> database.node().status().executedSlot(),
                 () -> database.node().status().health(),
                 () -> database.node().checkStopSafety(Cluster.LONG).join(),
                 database::close);
