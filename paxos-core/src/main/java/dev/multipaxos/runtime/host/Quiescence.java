@@ -189,6 +189,10 @@ final class Quiescence {
             node.driver()
                     .handle(new Input.Received(
                             leader, storage, new Message.Heartbeat(heard.ballot(), heard.chosenUpTo(), 0, 0, 0, 0)));
+        } else if (replica.leader() != 0 && !isReachable(replica.leader()) && highestClaim(false) == null) {
+            // A leader that receives nothing still sends heartbeats, until it steps down and withdraws its claim.
+            node.driver().handle(new Input.LeaderLost(false));
+            isOrphaned = true;
         }
         isOrphaned &= replica.leader() == 0;
         if (isOrphaned && isFirstCandidate() && canElect()) {

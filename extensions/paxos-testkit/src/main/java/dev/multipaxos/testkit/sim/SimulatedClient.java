@@ -153,6 +153,11 @@ class SimulatedClient implements CommandLink {
         arrival.run();
     }
 
+    /** {@return the server that the client tries when it gives up on the given one} */
+    SimulatedProcess serverAfter(SimulatedProcess left) {
+        return anyServer();
+    }
+
     /** {@return the message that is sent for one of the port's messages} */
     ClientMessage outgoing(ClientMessage message) {
         return message;
@@ -260,7 +265,7 @@ class SimulatedClient implements CommandLink {
 
     private void send() {
         if (isBroken() || simulation.now() - silentSince > settings.silenceMicros()) {
-            connect(anyServer());
+            connect(serverAfter(server));
         }
         if (connection != 0) {
             responses.resumeWaiting(nowNanos());

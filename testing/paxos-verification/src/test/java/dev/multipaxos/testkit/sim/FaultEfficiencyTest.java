@@ -3,7 +3,17 @@ package dev.multipaxos.testkit.sim;
 import static dev.multipaxos.testkit.sim.ResourceCluster.MILLI;
 import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
 
+import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.wire.CommandReader;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.catalog.HostHeartbeat;
+import dev.multipaxos.wire.peer.ControlMessage;
+import dev.multipaxos.wire.peer.PeerCodec;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -15,6 +25,9 @@ import org.junit.jupiter.api.Test;
 class FaultEfficiencyTest {
 
     private static final int FAULT_SECONDS = 10;
+
+    /** This many of a member's copies of a command fit into the default deadline. */
+    private static final int FORWARDS_PER_DEADLINE = 5;
 
     /** Proposes commands at a follower, and passes the leader to {@code fault} at the start of each second. */
     private static void check(EfficiencyTrial trial, ResourceCluster cluster, int pauseMillisMax, IntConsumer fault) {
@@ -48,6 +61,7 @@ class FaultEfficiencyTest {
     /**
      * A remote client backs off from a second on, so only four copies of a command fit into the default deadline, and
      * all of them may be lost. Its calls are certain to succeed only if they can send one more copy after the losses.
+     * A member's calls keep the default deadline, and the network spares the last copy that fits into it.
      */
     @Test
     @Tag("extended")
@@ -57,6 +71,8 @@ class FaultEfficiencyTest {
             if (cluster.hasRemoteCallers) {
                 long micros = FAULT_SECONDS * SECOND + ResourceClient.RESEND_MICROS_MAX + SECOND;
                 cluster.deadline = Duration.ofMillis(micros / MILLI);
+            } else {
+                spareLastForwards(cluster, loss);
             }
             check(trial, cluster, 3_000, leader -> {
                 cluster.network().enable(Fault.LOSS, loss, false);
@@ -65,6 +81,38 @@ class FaultEfficiencyTest {
                 }
             });
         });
+    }
+
+    private static void spareLastForwards(ResourceCluster cluster, double loss) {
+        Map<List<Long>, Integer> copies = new HashMap<>();
+        cluster.network().filter = (from, to, frame) -> {
+            for (List<Long> command : forwardedIn(frame)) {
+                if (copies.merge(command, 1, Integer::sum) == FORWARDS_PER_DEADLINE) {
+                    cluster.network().disable(Fault.LOSS);
+                    cluster.after(1, () -> cluster.network().enable(Fault.LOSS, loss, false));
+                }
+            }
+            return true;
+        };
+    }
+
+    /** Returns the session and the number of each command that a frame forwards. */
+    private static List<List<Long>> forwardedIn(Bytes frame) {
+        List<List<Long>> found = new ArrayList<>();
+        HostInvariantChecker.Content content = new HostInvariantChecker.Content();
+        try {
+            if (!HostHeartbeat.isIn(frame)) {
+                PeerCodec.decode(frame, content);
+            }
+            if (content.decoded instanceof ControlMessage.Forward forward) {
+                for (CommandReader commands = new CommandReader(forward.commands()); commands.next(); ) {
+                    found.add(List.of(commands.session(), commands.sequence()));
+                }
+            }
+        } catch (WireException e) {
+            throw new AssertionError(e);
+        }
+        return found;
     }
 
     @Test
@@ -85,6 +133,24 @@ class FaultEfficiencyTest {
                     cluster.network().cut(isDeaf ? other : leader, isDeaf ? leader : other);
                 }
             });
+        });
+    }
+
+    @Test
+    void hosts_elect_as_soon_as_a_leader_that_receives_nothing_has_stepped_down() {
+        EfficiencyTrial.runFromHosts((trial, cluster) -> {
+            cluster.roundTrip(trial.draw("rttMillis", 1, 30) * MILLI);
+            cluster.start();
+            int leader = cluster.leader();
+            List<Integer> others = cluster.others(leader);
+            new OpenLoopClient(cluster, () -> others.get(0), 100, 200);
+            others.forEach(other -> cluster.network().cut(other, leader));
+            cluster.await("the leader steps down", () -> !ResourceCluster.leads(cluster.node(leader), 0));
+            long steppedDown = cluster.now();
+
+            cluster.await("another member leads", () -> cluster.leader() != leader);
+
+            trial.atMost("ms without a leader", (cluster.now() - steppedDown) / (double) MILLI, 250);
         });
     }
 

@@ -46,6 +46,12 @@ final class ResourceClient extends SimulatedClient {
                         result == null ? null : CostlyMachine.results(cluster).decode(result), failure));
     }
 
+    /** Like the transport's client, this one tries the servers in turn. */
+    @Override
+    SimulatedProcess serverAfter(SimulatedProcess left) {
+        return cluster.node(left.id() % cluster.nodes().size() + 1);
+    }
+
     /** The client's connection takes the lane of snapshots, so that it does not queue among the member's frames. */
     @Override
     void carry(int serverId, boolean isRequest, int bytes, Runnable arrival) {

@@ -165,7 +165,7 @@ final class ResourceCluster extends SimulatedCluster<ResourceProcess> {
         return IntStream.range(0, groups).allMatch(group -> process.replica(group) != null);
     }
 
-    private static boolean leads(ResourceProcess process, int group) {
+    static boolean leads(ResourceProcess process, int group) {
         Replica replica = process.isUp() ? process.replica(group) : null;
         return replica != null && replica.isLeader();
     }
