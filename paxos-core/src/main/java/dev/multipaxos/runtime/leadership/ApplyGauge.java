@@ -99,6 +99,10 @@ final class ApplyGauge {
                 isCapturing);
     }
 
+    long commandNanos() {
+        return commandNanos;
+    }
+
     boolean isHeavy() {
         return isHeavy;
     }

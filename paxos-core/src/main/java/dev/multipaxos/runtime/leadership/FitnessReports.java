@@ -113,6 +113,10 @@ public final class FitnessReports {
         return gauge.lagNanos();
     }
 
+    long commandNanos() {
+        return gauge.commandNanos();
+    }
+
     boolean isHeavy() {
         return gauge.isHeavy();
     }

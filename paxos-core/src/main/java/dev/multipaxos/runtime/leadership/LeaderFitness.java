@@ -60,6 +60,7 @@ public final class LeaderFitness implements Deadlines.Task {
     private long checkedNanos;
     private long checkedUpTo;
     private long requestedNanos;
+    private long requestedCommandNanos; // This member's time per command when it last asked for reports.
     private long overtakenNanos; // For how long another member has been past the slot at which this member is stuck.
 
     private Ballot term = Ballot.ZERO; // The last ballot with which this member was seen to lead.
@@ -340,9 +341,13 @@ public final class LeaderFitness implements Deadlines.Task {
                 && Math.abs(drainedNanos - recentNanos) <= recentNanos / 4;
     }
 
-    /** On a host, only requested reports can show that another state machine is faster. */
+    /**
+     * On a host, only requested reports can show that another state machine is faster. The leader asks rarely, unless
+     * another member seems better, or its own commands take twice as long as at its last request.
+     */
     private boolean wantsReports(long nowNanos) {
-        long pauseNanos = comparison == null ? PENDING_WINDOWS * rules.windowNanos() : 2 * rules.periodNanos();
+        boolean isSuspect = comparison != null || reports.commandNanos() / 2 >= requestedCommandNanos;
+        long pauseNanos = isSuspect ? 2 * rules.periodNanos() : PENDING_WINDOWS * rules.windowNanos();
         return reports.isHosted() && nowNanos - requestedNanos >= pauseNanos && reports.isHeavy();
     }
 
@@ -374,6 +379,7 @@ public final class LeaderFitness implements Deadlines.Task {
 
     private void request(long nowNanos) {
         requestedNanos = nowNanos;
+        requestedCommandNanos = reports.commandNanos();
         reports.request();
     }
 

@@ -167,6 +167,28 @@ class SlowMemberEfficiencyTest {
         });
     }
 
+    /** A busy group's leader asks for the other members' reports only every five seconds. */
+    @Test
+    @Tag("slow")
+    void a_leader_on_a_host_leaves_in_time_wherever_its_slowdown_falls_between_two_reports() {
+        for (int second = 3; second < 8; second++) {
+            long healthy = second * SECOND;
+            EfficiencyTrial.runFromHosts((trial, cluster) -> {
+                start(trial, cluster);
+                cluster.applyCost(3 * MILLI);
+                new OpenLoopClient(cluster, cluster::leader, SHORT_BYTES, 130);
+                cluster.pass(healthy);
+                int leader = cluster.leader();
+                long begun = cluster.now();
+
+                cluster.node(leader).applyMicros = 30 * MILLI;
+                cluster.await("another member leads", () -> cluster.leader() != leader);
+
+                trial.atMost("seconds until the transfer", (cluster.now() - begun) / (double) SECOND, 7);
+            });
+        }
+    }
+
     @Test
     @Tag("extended")
     void a_leader_whose_disk_is_slow_does_not_slow_the_cluster() {
