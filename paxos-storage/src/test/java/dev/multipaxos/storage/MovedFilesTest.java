@@ -138,6 +138,22 @@ class MovedFilesTest {
     }
 
     @Test
+    void a_moved_journal_of_one_segment_does_not_start() throws Exception {
+        MemoryDisk disk = new MemoryDisk();
+        MemoryDisk moved;
+        try (FileStorage storage = on(disk)) {
+            Fixture.start(storage);
+            write(storage, 1);
+            storage.trim(1, 1, storage.durablePosition(), 0); // The manifest now has a mark inside that segment.
+            moved = disk.moveAway();
+            storage.checkFiles();
+            write(storage, 1);
+        }
+
+        assertThatThrownBy(() -> Fixture.contents(moved)).hasMessageContaining(WROTE_ELSEWHERE);
+    }
+
+    @Test
     void a_marked_segment_needs_format_3_and_is_salvaged_as_a_journal_without_its_end() throws Exception {
         MemoryDisk disk = new MemoryDisk();
         MemoryDisk moved;

@@ -179,6 +179,26 @@ class TrimTest extends SmallSegments {
         assertThatThrownBy(() -> Fixture.contents(young)).hasMessageContaining("MANIFEST does not list it");
     }
 
+    @Test
+    void a_stale_manifest_whose_segments_were_trimmed_does_not_put_the_salvaged_end_in_doubt() throws Exception {
+        write(1, 3);
+        RedundantFile manifest = new RedundantFile(disk, Manifest.FILE, Manifest.MAGIC, Manifest.FORMAT);
+        Manifest stale = Manifest.decode(manifest.read());
+        write(1, 6);
+        trim(1, 100);
+        runBackgroundTasks();
+        storage.close();
+        manifest.write(stale.encode());
+        storage = fresh();
+
+        storage.salvage();
+        Fixture.TolerantVisitor visitor = Fixture.startToleratingCorruption(storage);
+
+        Stored last = Stored.of(1, 9, 3_000);
+        assertThat(visitor.found).endsWith(last);
+        assertThat(visitor.lost).as("only the trimmed start is missing").hasSize(1);
+    }
+
     private static void tearSegments(MemoryDisk disk) {
         disk.journals().stream()
                 .map(disk::bytes)

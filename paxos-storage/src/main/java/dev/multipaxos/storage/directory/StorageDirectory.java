@@ -232,8 +232,12 @@ public final class StorageDirectory {
                 .toList();
         String last = Segment.name(listed.segments().get(listed.segments().size() - 1));
         SegmentHeader lastHeader = header(disk, last);
+        // A stale manifest says nothing about the end, because its last segment may have been trimmed since.
+        boolean isStale = left.stream()
+                .anyMatch(header -> header.logicalStart() > listed.start()
+                        && !listed.segments().contains(header.segment()));
         try (DiskFile file = Segment.open(disk, last)) {
-            lacksLastSegment = content != null && (lastHeader == null || file.size() < lastHeader.bytes());
+            lacksLastSegment = content != null && !isStale && (lastHeader == null || file.size() < lastHeader.bytes());
         }
         JournalBounds known = listed.bounds();
         if (known != null) {
@@ -530,6 +534,7 @@ public final class StorageDirectory {
     private static boolean isTrimmed(Disk disk, String name, Manifest listed, IdentityFile found) throws IOException {
         SegmentHeader header = header(disk, name);
         return header != null
+                && !listed.segments().contains(header.segment())
                 && header.belongsTo(found, header.segment())
                 && Segment.name(header.segment()).equals(name)
                 && (header.logicalStart() < listed.start()
