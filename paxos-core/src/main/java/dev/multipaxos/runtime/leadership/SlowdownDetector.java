@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Derives the slowdowns and the lags of all members from their fitness reports, for the status of a node or a host. So
@@ -69,6 +70,8 @@ public final class SlowdownDetector implements Deadlines.Task {
     private final Map<Integer, LagTracker> peerLags = new TreeMap<>();
     private final Map<Integer, Fitness.Apply> lastApplies = new TreeMap<>();
     private LongSupplier rejections;
+    private @Nullable Bottleneck bottleneck; // The last known cause of a refusal, and when it was seen.
+    private long bottleneckNanos;
     private long rejected;
     private long nowNanos;
     private volatile View view = View.NONE;
@@ -258,11 +261,18 @@ public final class SlowdownDetector implements Deadlines.Task {
 
     private void checkLoad() {
         long total = rejections.getAsLong();
+        long lingerNanos = EVENT_WINDOWS * rules.windowNanos();
         if (total > rejected) {
             Bottleneck cause = batcher.takeRefusalCause();
+            if (cause != null) {
+                bottleneck = cause;
+                bottleneckNanos = nowNanos;
+            } else if (nowNanos - bottleneckNanos < lingerNanos) {
+                cause = bottleneck; // A refusal before the queues does not show what they wait for.
+            }
             String detail = "member " + self + " is overloaded, and has rejected " + total
                     + " requests since it started" + (cause == null ? "" : ": " + cause.describe());
-            add(new Slowdown(self, Cause.OVERLOADED, detail), 0, EVENT_WINDOWS * rules.windowNanos());
+            add(new Slowdown(self, Cause.OVERLOADED, detail), 0, lingerNanos);
         }
         rejected = total;
     }

@@ -242,4 +242,25 @@ class FairnessEfficiencyTest {
             assertThat(health).contains(expected);
         });
     }
+
+    /** The leader's own callers are also refused before their commands reach a stage. */
+    @Test
+    @Tag("slow")
+    void health_names_the_bottleneck_for_as_long_as_the_overload_lasts() {
+        EfficiencyTrial.runOnNodes((trial, cluster) -> {
+            cluster.refusedEvery = Integer.MAX_VALUE;
+            start(trial, cluster);
+            cluster.applyCost(1);
+            cluster.admitMicros = 12_000;
+            client(cluster, cluster.leader(), 750, 3_000);
+            client(cluster, cluster.others(cluster.leader()).get(0), 20, 1_000);
+            cluster.pass(6 * SECOND);
+
+            for (int sample = 0; sample < 1_000; sample++) {
+                cluster.pass(10 * MILLI);
+                assertThat(cluster.node(cluster.leader()).health().problems().toString())
+                        .contains("admit can check");
+            }
+        });
+    }
 }
