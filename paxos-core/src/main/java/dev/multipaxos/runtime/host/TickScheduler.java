@@ -213,7 +213,7 @@ final class TickScheduler {
     void turn(long now, long interval) {
         intervalNanos = interval;
         nowNanos = now;
-        batching.forEach(place -> place.group.enqueue());
+        batching.forEach(place -> place.group.requestTurn());
         batching.clear();
         while (!alarms.isEmpty() && alarms.first().nanos - now <= 0) {
             hurry(alarms.first());

@@ -135,6 +135,26 @@ class LatencyEfficiencyTest {
         EfficiencyTrial.runFromMembers((trial, cluster) -> checkBursts(trial, cluster, false));
     }
 
+    @Test
+    void the_rest_of_a_burst_on_an_idle_host_is_proposed_at_the_first_tick_at_which_it_is_due() {
+        EfficiencyTrial.runFromHosts((trial, cluster) -> {
+            cluster.roundTrip(100 * MILLI);
+            cluster.start();
+            for (int phaseMillis = 0; phaseMillis < 10; phaseMillis++) {
+                cluster.propose(cluster.leader(), 0, 4);
+                cluster.awaitCalls();
+                cluster.pass(SECOND + phaseMillis * MILLI);
+                long begun = cluster.now();
+                for (int i = 0; i < 20; i++) {
+                    cluster.propose(cluster.leader(), 0, 4);
+                    cluster.pass(50);
+                }
+                cluster.awaitCalls();
+                trial.atMost("ms", cluster.calls().sentIn(begun, cluster.now()).millis(1), 120);
+            }
+        });
+    }
+
     /** Sends the first burst of a cluster, and another one after an idle time. A burst takes 5 ms to arrive. */
     private static void checkBursts(EfficiencyTrial trial, ResourceCluster cluster, boolean isAtLeader) {
         int roundTripMillis = trial.draw("rttMillis", 100, 300);
