@@ -101,7 +101,7 @@ record StoreMember(
                 () -> {},
                 () -> node.propose(LARGE).join(),
                 () -> node.propose("").join(),
-                () -> node.status().executedSlot(),
+                () -> node.status().log().executedSlot(),
                 () -> node.status().health(),
                 () -> node.checkStopSafety(Cluster.LONG).join(),
                 node::close);
@@ -145,7 +145,7 @@ record StoreMember(
     private static long executed(PaxosHost host) {
         return host.names().stream()
                 .map(host::replicaStatus)
-                .mapToLong(replica -> replica == null ? 0 : replica.executedSlot())
+                .mapToLong(replica -> replica == null ? 0 : replica.log().executedSlot())
                 .sum();
     }
 
@@ -167,7 +167,7 @@ record StoreMember(
                     return database.query(Consistency.LINEARIZABLE, "SELECT id FROM t")
                             .size();
                 },
-                () -> database.node().status().executedSlot(),
+                () -> database.node().status().log().executedSlot(),
                 () -> database.node().status().health(),
                 () -> database.node().checkStopSafety(Cluster.LONG).join(),
                 database::close);
