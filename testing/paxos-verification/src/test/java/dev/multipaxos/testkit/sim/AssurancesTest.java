@@ -14,6 +14,7 @@ import dev.multipaxos.testkit.sim.FreezePlan.Strike;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -236,7 +237,9 @@ class AssurancesTest {
         LongStream.iterate(FIRST_SEED, seed -> seed + 1)
                 .mapToObj(seed -> new Simulation(seed, config))
                 .filter(Simulation::freezes)
-                .limit(8)
+                .limit(40) // Any change of timing changes the runs, and few of them reach the rarest check.
+                .takeWhile(run -> coverage.count(HealthCheck.FROZEN_PHASES) < 8
+                        || Arrays.stream(HealthCheck.values()).anyMatch(check -> coverage.count(check) == 0))
                 .forEach(run -> coverage.add(run.run(EVENTS).coverage()));
 
         String counts = coverage.describeHealthChecks();
