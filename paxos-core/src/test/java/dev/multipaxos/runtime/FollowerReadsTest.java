@@ -40,13 +40,9 @@ import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.sender.ClientSession;
-import dev.multipaxos.spi.DiskSpace;
-import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.peer.ControlMessage;
 import dev.multipaxos.wire.peer.PeerCodec;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -61,6 +57,7 @@ class FollowerReadsTest {
 
     private final List<Object> sent = new ArrayList<>();
     private boolean isConnected = true;
+    private final Transport transport = FakePorts.transport(header -> isConnected && sent.add(header));
     private final Mailbox<EventDispatcher> mailbox = new Mailbox<>(1 << 20);
     private final RequestBudget requestBudget = new RequestBudget(10, 0);
     private final Execution<Void, Void> execution = new Execution<>(
@@ -80,10 +77,10 @@ class FollowerReadsTest {
             () -> 0,
             new ApplyStall());
     private final JournalWriter journal =
-            new JournalWriter(port(DurableStorage.class), 1, new JournalMetadata(), mailbox);
+            new JournalWriter(FakePorts.emptyStorage(), 1, new JournalMetadata(), mailbox);
     private final PeerLinks links = new PeerLinks(Timing.defaults(), new TurnClock(TimeSource.SYSTEM));
     private final PendingReads reads = new PendingReads(
-            new Outbox(port(Transport.class), IDENTITY, journal, node -> false, links),
+            new Outbox(transport, IDENTITY, journal, node -> false, links),
             apply,
             new LeaseClock(TimeSource.SYSTEM, 0, 0),
             new SteppedLoop().deadlines(),
@@ -92,20 +89,9 @@ class FollowerReadsTest {
             FIRST_TOKEN);
     private final Driver driver = new Driver(
             new Replica(1, Configuration.majority(1, 2, 3), Parameters.DEFAULT, Durable.EMPTY),
-            port(Driver.Journal.class),
-            port(Driver.Network.class),
-            port(Driver.Application.class));
-
-    /** Returns a stub that only records the headers of the frames sent to the transport. */
-    private <T> T port(Class<T> port) {
-        InvocationHandler handler = (proxy, method, arguments) -> switch (method.getName()) {
-            case "durablePosition" -> 0L;
-            case "space" -> DiskSpace.PLENTY;
-            case "send" -> port == Transport.class && isConnected && sent.add(arguments[1]);
-            default -> null;
-        };
-        return port.cast(Proxy.newProxyInstance(port.getClassLoader(), new Class<?>[] {port}, handler));
-    }
+            FakePorts.ignoring(Driver.Journal.class),
+            FakePorts.ignoring(Driver.Network.class),
+            FakePorts.ignoring(Driver.Application.class));
 
     private Bytes frame(int to, ControlMessage controlMessage) {
         return PeerCodec.head(IDENTITY.envelope(to, journal.position()), controlMessage);
@@ -142,7 +128,7 @@ class FollowerReadsTest {
 
     @Test
     void send_returns_false_if_the_transport_drops_the_request() {
-        Outbox outbox = new Outbox(port(Transport.class), IDENTITY, journal, node -> false, links);
+        Outbox outbox = new Outbox(transport, IDENTITY, journal, node -> false, links);
         assertThat(outbox.send(LEADER, new ControlMessage.ReadIndex(77))).isTrue();
         isConnected = false;
         assertThat(outbox.send(LEADER, new ControlMessage.ReadIndex(78))).isFalse();

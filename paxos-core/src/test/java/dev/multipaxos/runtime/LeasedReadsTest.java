@@ -45,12 +45,9 @@ import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.sender.ClientSession;
-import dev.multipaxos.spi.DiskSpace;
-import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.client.ReadTerms.Guarantee;
 import java.io.InputStream;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -148,7 +145,7 @@ class LeasedReadsTest {
             new ApplyStall());
     private final PendingReads reads = new PendingReads(
             new Outbox(
-                    unused(Transport.class),
+                    FakePorts.unused(Transport.class),
                     IDENTITY,
                     journal(),
                     node -> false,
@@ -167,17 +164,7 @@ class LeasedReadsTest {
             ports);
 
     private JournalWriter journal() {
-        return new JournalWriter(unused(DurableStorage.class), 1, new JournalMetadata(), mailbox);
-    }
-
-    /** Returns a stub that fails when it is used, because all messages to peers must go through the driver. */
-    private static <T> T unused(Class<T> port) {
-        return port.cast(Proxy.newProxyInstance(
-                port.getClassLoader(), new Class<?>[] {port}, (proxy, method, arguments) -> switch (method.getName()) {
-                    case "durablePosition" -> 0L;
-                    case "space" -> DiskSpace.PLENTY;
-                    default -> throw new AssertionError(method);
-                }));
+        return new JournalWriter(FakePorts.emptyStorage(), 1, new JournalMetadata(), mailbox);
     }
 
     @BeforeEach

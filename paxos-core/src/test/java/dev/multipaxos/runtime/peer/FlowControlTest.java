@@ -7,20 +7,16 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.FakePorts;
 import dev.multipaxos.runtime.HeapSnapshots;
 import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.loop.TurnClock;
-import dev.multipaxos.spi.DiskSpace;
-import dev.multipaxos.spi.DurableStorage;
-import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage.Probe;
 import dev.multipaxos.wire.peer.PeerCodec;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -40,25 +36,14 @@ class FlowControlTest {
     private final List<Object> sent = new ArrayList<>();
     private final List<Probe> probes = new ArrayList<>();
     private final JournalWriter journal =
-            new JournalWriter(port(DurableStorage.class), 1, new JournalMetadata(), new Mailbox<>(1 << 20));
+            new JournalWriter(FakePorts.emptyStorage(), 1, new JournalMetadata(), new Mailbox<>(1 << 20));
     private final PeerLinks links = new PeerLinks(Timing.defaults(), new TurnClock(TimeSource.SYSTEM));
     private final LinkState link = links.link(PEER);
     private final FlowControl flow = new FlowControl(
-            new Outbox(port(Transport.class), IDENTITY, journal, node -> false, links),
+            new Outbox(FakePorts.transport(sent::add), IDENTITY, journal, node -> false, links),
             node -> FeatureLevels.STANDARD,
             Timing.defaults(),
             64);
-
-    /** Returns a stub that only records the headers of the frames sent to the transport. */
-    private <T> T port(Class<T> port) {
-        InvocationHandler handler = (proxy, method, arguments) -> switch (method.getName()) {
-            case "durablePosition" -> 0L;
-            case "space" -> DiskSpace.PLENTY;
-            case "send" -> sent.add(arguments[1]);
-            default -> null;
-        };
-        return port.cast(Proxy.newProxyInstance(port.getClassLoader(), new Class<?>[] {port}, handler));
-    }
 
     @BeforeEach
     void transferLeadershipOverFullWindow() {
