@@ -40,6 +40,7 @@ final class OverdueTrim {
     private final long graceBytes;
     private long dueSlot; // The oldest trim that has not happened should reach this slot; 0 if there is none.
     private volatile long duePosition;
+    private volatile long writePosition = Long.MAX_VALUE; // Where the snapshot in progress began.
     private volatile long storeAskedPosition;
     private volatile Cause cause = Cause.NONE;
     private volatile String failure = "";
@@ -55,6 +56,18 @@ final class OverdueTrim {
             dueSlot = slot;
             duePosition = position;
         }
+    }
+
+    /**
+     * Records that a snapshot is being written. It may cover more than the expected trim, because the state is captured
+     * later, so it can be overdue by itself.
+     */
+    void onWriteBegun(long position) {
+        writePosition = position;
+    }
+
+    void onWriteEnded() {
+        writePosition = Long.MAX_VALUE;
     }
 
     long dueSlot() {
@@ -100,6 +113,8 @@ final class OverdueTrim {
             return failed;
         } else if (now != Cause.NONE && (isSpaceLow || seenAt - duePosition >= graceBytes)) {
             return now.text;
+        } else if (position - writePosition >= graceBytes) {
+            return Cause.UNFINISHED.text;
         }
         // A cursor always lags by a few slots, so its own bytes count. On a low disk, a cursor retains nothing.
         for (CursorLag cursor : cursors) {

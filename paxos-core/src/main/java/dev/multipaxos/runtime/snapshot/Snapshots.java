@@ -432,6 +432,7 @@ public final class Snapshots implements Deadlines.Task {
             apply.requestStored(); // The state machine's own store covers the log, just as a snapshot does.
             return;
         }
+        overdue.onWriteBegun(startPosition);
         apply.capture(job::write, repair.isRunning() ? -1 : availableSlot());
     }
 
@@ -443,6 +444,7 @@ public final class Snapshots implements Deadlines.Task {
 
     private void end() {
         taking = false;
+        overdue.onWriteEnded();
         wanted = false;
         if (isOverlappedByFetch) {
             onFetchBegun();

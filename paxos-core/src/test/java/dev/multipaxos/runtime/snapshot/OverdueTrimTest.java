@@ -8,6 +8,7 @@ import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.runtime.metadata.CursorLag;
 import dev.multipaxos.spi.DiskSpace;
@@ -97,6 +98,39 @@ class OverdueTrimTest {
         assertNamedWhenOverdue(node, "a snapshot has not finished");
         node.isWriteStuck = false;
         assertResumes(node);
+    }
+
+    @Test
+    void a_snapshot_that_does_not_end_is_named_although_its_slots_were_not_executed_when_it_began() throws Exception {
+        SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW);
+        node.isWriteStuck = true;
+        for (long slot = 1; slot <= 5; slot++) {
+            node.apply.execute(slot, Value.NO_OP);
+        }
+        node.apply.flush();
+        node.snapshots().onDue();
+
+        node.grow(2_999);
+        assertThat(obstacle(node, DiskSpace.PLENTY)).isEmpty();
+        node.grow(1);
+        assertThat(obstacle(node, DiskSpace.PLENTY)).contains("a snapshot has not finished");
+        node.isWriteStuck = false;
+        assertResumes(node);
+    }
+
+    @Test
+    void a_snapshot_that_does_not_end_is_named_although_an_earlier_delay_has_ended_since() throws Exception {
+        SnapshottingNode node = start(NO_TRIAL);
+        node.needed = 3;
+        node.grow(1_000);
+        node.executeUpTo(8);
+        node.isWriteStuck = true;
+        node.grow(1_000);
+        node.needed = Long.MAX_VALUE;
+
+        node.grow(3_000);
+
+        assertThat(obstacle(node, DiskSpace.PLENTY)).contains("a snapshot has not finished");
     }
 
     @Test

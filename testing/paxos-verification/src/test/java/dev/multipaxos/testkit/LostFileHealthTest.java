@@ -230,15 +230,17 @@ class LostFileHealthTest {
                 host.create(type, "a").join();
                 host.create(type, "b").join();
                 String command = "x".repeat(16 << 10);
-                while (!firstWriter.isDone()) {
+                await(() -> {
                     host.group(type, "b").propose(command).join();
-                }
+                    return firstWriter.isDone();
+                });
                 // The log of "a" is not empty either, so the journal may ask that group for its snapshot first.
                 String hung = firstWriter.join();
                 String waiting = hung.equals("a") ? "b" : "a";
-                while (!host.status().health().toString().contains("1 more in other groups")) {
+                await(() -> {
                     host.group(type, waiting).propose(command).join();
-                }
+                    return host.status().health().toString().contains(" more in other groups");
+                });
                 assertThat(host.status().health().toString()).contains("in group \"" + hung + "\"");
             } finally {
                 maySnapshot.complete(true);
