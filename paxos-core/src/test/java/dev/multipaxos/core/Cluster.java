@@ -255,6 +255,9 @@ final class Cluster {
                 }
                 values.add(value);
             }
+            if (values.isEmpty()) {
+                missing.put(to, id);
+            }
             logReads.add(new Flight(id, id, new Message.CatchUpReply(fromSlot, values, to)));
         }
     }
@@ -274,6 +277,7 @@ final class Cluster {
     private long steps;
     private final TreeMap<Integer, Node> nodes = new TreeMap<>();
     private final List<Flight> logReads = new ArrayList<>();
+    private final Map<Integer, Integer> missing = new TreeMap<>(); // Who has asked whom for a slot that is corrupt.
     private final TreeMap<Long, TreeMap<Ballot, Value>> proposals = new TreeMap<>();
     private final TreeMap<Long, TreeMap<Ballot, Long>> votes = new TreeMap<>(); // Durable votes, with one bit per node.
 
@@ -489,6 +493,17 @@ final class Cluster {
             node.lastExecuted = upTo;
         }
         step(id, new Input.Installed(upTo, register(upTo)));
+    }
+
+    /** Like the runtime, sends a snapshot to each node that has asked for a slot that the sender could not read. */
+    void sendSnapshots() {
+        Map<Integer, Integer> senders = new TreeMap<>(missing);
+        missing.clear();
+        senders.forEach((to, from) -> {
+            if (node(to).isUp() && node(from).isUp() && node(from).lastExecuted > node(to).lastExecuted) {
+                install(to, from, node(from).lastExecuted);
+            }
+        });
     }
 
     void restart(int id) {

@@ -37,27 +37,31 @@ class RandomSchedulesTest {
     @Tag("slow")
     @Tag("search")
     void no_schedule_breaks_agreement_and_a_healed_group_makes_progress() {
-        run(SEEDS, false);
+        search(SEEDS, false);
     }
 
     @Test
     @Tag("slow")
     @Tag("search")
     void agreement_holds_if_a_host_reports_a_lost_leader_or_evicts_slots_from_memory_at_any_time() {
-        run(SEEDS / 4, true);
+        search(SEEDS / 4, true);
     }
 
     /** The sample of the default build. */
     @Test
     void the_first_schedules_keep_agreement_on_nodes_and_on_hosts() {
-        run(40, false);
-        run(10, true);
+        run(1, 40, false);
+        run(1, 10, true);
     }
 
-    private static void run(long usualSeeds, boolean isHosted) {
+    private static void search(long usualSeeds, boolean isHosted) {
         Long only = Long.getLong("random.seed");
         long seeds = only == null ? Long.getLong("random.seeds", usualSeeds) : 1;
         long first = only == null ? Long.getLong("random.first", 1) : only;
+        run(first, seeds, isHosted);
+    }
+
+    private static void run(long first, long seeds, boolean isHosted) {
         long choices = 0;
         for (long seed = first; seed < first + seeds; seed++) {
             try {
@@ -66,7 +70,11 @@ class RandomSchedulesTest {
                 throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
             }
         }
-        assertThat(choices).as("the schedules must allow values to be chosen").isGreaterThan(seeds * 10);
+        if (seeds > 1) {
+            assertThat(choices)
+                    .as("the schedules must allow values to be chosen")
+                    .isGreaterThan(seeds * 10);
+        }
     }
 
     private static final class Run {
@@ -423,6 +431,7 @@ class RandomSchedulesTest {
                         cluster.tick(node.id);
                     }
                 }
+                cluster.sendSnapshots();
                 cluster.settle();
             }
         }

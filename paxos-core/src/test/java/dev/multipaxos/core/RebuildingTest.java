@@ -57,6 +57,37 @@ class RebuildingTest {
     }
 
     @Test
+    void followers_need_a_snapshot_if_only_the_leader_knows_a_choice_and_an_older_vote_for_it_is_corrupt() {
+        Cluster group = Cluster.of(1, 2, 3);
+        group.elect(1);
+        group.settle();
+        Ballot first = group.replica(1).ballot();
+        group.propose(1, "a");
+        group.drop(flight -> true);
+        group.crash(1);
+        group.restart(1);
+        group.severed = flight -> flight.message() instanceof Message.Heartbeat;
+        group.elect(1); // Node 1 votes again, and only it learns that the value is chosen.
+        group.tickAll(2 * group.parameters.heartbeatTicks());
+        group.crash(1);
+        group.damage(
+                1,
+                record ->
+                        record instanceof Record.Accepted vote && vote.ballot().equals(first));
+        group.restart(1);
+        group.severed = flight -> false;
+        group.elect(1);
+        group.tickAll(group.parameters.electionTicks());
+        assertThat(group.node(1).executed).containsEntry(1L, value("a"));
+        assertThat(group.node(2).executed).isEmpty();
+
+        group.sendSnapshots();
+
+        assertThat(group.node(2).executed).isEqualTo(group.node(1).executed);
+        assertThat(group.node(3).executed).isEqualTo(group.node(1).executed);
+    }
+
+    @Test
     void a_rebuilding_node_votes_on_later_slots() {
         cluster.crash(2);
         cluster.propose(1, "more");
