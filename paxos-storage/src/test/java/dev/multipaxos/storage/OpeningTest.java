@@ -13,10 +13,14 @@ import dev.multipaxos.storage.crypto.Keys;
 import dev.multipaxos.storage.directory.MemoryDisk;
 import dev.multipaxos.storage.directory.MemoryDisk.Survivors;
 import dev.multipaxos.storage.format.IdentityFile;
+import dev.multipaxos.storage.format.JournalFiles;
 import dev.multipaxos.storage.format.Manifest;
+import dev.multipaxos.storage.format.Segment;
+import dev.multipaxos.storage.format.SegmentHeader;
 import dev.multipaxos.storage.inspect.DirectoryVisitor;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
@@ -96,6 +100,31 @@ class OpeningTest {
         }
         disk.put(Manifest.FILE, old);
         assertThatThrownBy(() -> storage.withKeys(keys).open(NODE, FOUNDING)).hasMessageContaining("is an old copy");
+    }
+
+    @Test
+    void flipped_bits_in_an_unused_spare_do_not_fail_the_start() throws Exception {
+        Fixture.start(storage);
+        storage.close();
+        byte[] spare = new byte[Fixture.SEGMENT_BYTES];
+        spare[SegmentHeader.BYTES] = 1;
+        spare[SegmentHeader.BYTES + 100] = 8;
+        disk.put(Segment.name(77), spare);
+
+        assertThat(Fixture.contents(disk)).isEmpty();
+    }
+
+    @Test
+    void an_unlisted_segment_with_a_record_fails_the_start_even_if_its_header_is_lost() throws Exception {
+        Fixture.start(storage);
+        Stored.of(1, 1, 1).appendTo(storage);
+        storage.sync();
+        storage.close();
+        byte[] omitted = disk.bytes(JournalFiles.segment(disk, 0)).clone();
+        Arrays.fill(omitted, 0, SegmentHeader.BYTES, (byte) 0);
+        disk.put(Segment.name(77), omitted);
+
+        assertThatThrownBy(() -> Fixture.contents(disk)).hasMessageContaining("MANIFEST does not list it");
     }
 
     @ParameterizedTest

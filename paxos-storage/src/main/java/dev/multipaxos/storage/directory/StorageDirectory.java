@@ -601,8 +601,14 @@ public final class StorageDirectory {
                 return found;
             }
             ReadBuffer readBuffer = new ReadBuffer(file);
+            // A record has consecutive words that are not zero. A single one is a flipped bit.
+            int words = 0;
             for (long at = SegmentHeader.BYTES; at + 8 <= size; at += 8) {
-                if (!readBuffer.holds(at, 8) || readBuffer.buffer().getLong(readBuffer.index(at)) != 0) {
+                if (!readBuffer.holds(at, 8)) {
+                    return true;
+                }
+                words = readBuffer.buffer().getLong(readBuffer.index(at)) == 0 ? 0 : words + 1;
+                if (words == 2) {
                     return true;
                 }
             }

@@ -491,8 +491,8 @@ class RotMatrixTest {
                 flipped[at] ^= (byte) (1 << at % 8);
                 files.put(name, flipped);
                 boolean stops = check(directory, files, name, "bit in byte " + at) == STOPS;
-                assertThat(stops && !Segment.isName(name))
-                        .as("one copy suffices: byte %d of %s", at, name)
+                assertThat(stops && !directory.headers.containsKey(name))
+                        .as("only a listed segment can stop the start: byte %d of %s", at, name)
                         .isFalse();
                 stopped += stops ? 1 : 0;
             }
