@@ -10,6 +10,7 @@ import dev.multipaxos.Retention;
 import dev.multipaxos.fixtures.Await;
 import dev.multipaxos.sql.Observation.End;
 import dev.multipaxos.sql.RandomFaults.Fault;
+import dev.multipaxos.sql.TransactionPlan.Api;
 import dev.multipaxos.testkit.LocalNetwork;
 import dev.multipaxos.testkit.MemoryStorage;
 import java.io.IOException;
@@ -75,6 +76,27 @@ class DifferentialTest {
                         .toList());
     }
 
+    @Test
+    void a_replace_that_cascades_into_its_own_table_under_recursive_triggers_fails_and_names_the_pragma(
+            @TempDir Path directory) throws SQLException {
+        List<String> schema = List.of(
+                "CREATE TABLE t(id INTEGER PRIMARY KEY, a UNIQUE, up REFERENCES t ON DELETE CASCADE)",
+                "INSERT INTO t VALUES(1, 1, NULL), (2, 2, NULL), (3, 3, 2)");
+        List<String> replace = List.of("UPDATE OR REPLACE t SET a = 2 WHERE id = 1", "SELECT count(*) FROM t");
+
+        List<Observation> seen = compare(
+                1,
+                directory,
+                List.of(
+                        new TransactionPlan(0, Api.IMMEDIATE, true, false, true, schema),
+                        new TransactionPlan(1, Api.IMMEDIATE, true, true, true, replace),
+                        new TransactionPlan(2, Api.IMMEDIATE, true, false, true, replace)));
+
+        assertThat(seen.get(1).outcomes().get(0)).contains("recursive_triggers");
+        assertThat(seen.get(1).outcomes()).contains("[[3]]");
+        assertThat(seen.get(2).outcomes()).contains("[[1]]");
+    }
+
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
     @Tag("extended")
@@ -89,7 +111,9 @@ class DifferentialTest {
                         .toList());
     }
 
-    private static void compare(long seed, Path directory, List<TransactionPlan> plans) throws SQLException {
+    private static List<Observation> compare(long seed, Path directory, List<TransactionPlan> plans)
+            throws SQLException {
+        List<Observation> all = new ArrayList<>();
         try (SqlDatabase member = SqlDatabase.builder(directory)
                         .member(1, Membership.of("1=local:1"))
                         .node(node -> node.storage(new MemoryStorage()).transport(new LocalNetwork(seed).transport(1)))
@@ -98,10 +122,11 @@ class DifferentialTest {
             List<String> contents = List.of();
             for (TransactionPlan plan : plans) {
                 Observation seen = PlanRunner.run(plan, member);
+                all.add(seen);
                 String context = "seed %d: %s%nafter%n  %s%n".formatted(seed, plan, String.join("\n  ", contents));
                 assertThat(member.node().status().failure()).as(context).isNull();
                 if (seen.end() != End.ABORTED) {
-                    assertThat(seen.outcomes()).as(context).containsExactlyElementsOf(reference.run(plan));
+                    assertThat(seen.outcomes()).as(context).containsExactlyElementsOf(reference.run(seen));
                 }
                 if (seen.end() == End.COMPLETE) {
                     contents = reference.contents();
@@ -109,6 +134,7 @@ class DifferentialTest {
                 }
             }
         }
+        return all;
     }
 
     /** Every third seed uses TCP, and adds two remote callers. */

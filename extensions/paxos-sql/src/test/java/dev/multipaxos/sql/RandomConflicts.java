@@ -39,10 +39,7 @@ final class RandomConflicts {
                 // A row that has moved on no longer shows which rows it has replaced.
                 statements.add(pick("UPDATE OR IGNORE t SET a = a + 4, b = b + 4", "DELETE FROM t") + allRows());
             }
-            // With recursive triggers, SQLite restricts the foreign key actions of UPDATE OR REPLACE in a table that
-            // has a DELETE trigger. On the leader, every table has one.
-            boolean foreignKeys = !oneIn(8);
-            plans.add(new TransactionPlan(id, Api.IMMEDIATE, foreignKeys, !foreignKeys && oneIn(2), true, statements));
+            plans.add(new TransactionPlan(id, Api.IMMEDIATE, !oneIn(8), oneIn(4), true, statements));
         }
         return plans;
     }

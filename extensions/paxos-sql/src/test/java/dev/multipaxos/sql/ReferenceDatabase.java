@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.sqlite.SQLiteConnection;
+import org.sqlite.SQLiteErrorCode;
 
 /** A plain SQLite database in memory, which defines the outcomes and the contents that a cluster must have. */
 final class ReferenceDatabase implements AutoCloseable {
@@ -25,8 +26,27 @@ final class ReferenceDatabase implements AutoCloseable {
         rows(connection, "CREATE TEMP TABLE counters(unused)");
     }
 
-    /** Runs a transaction, and returns the {@link Outcomes} that its caller sees. */
-    List<String> run(TransactionPlan plan) throws SQLException {
+    /**
+     * Runs a transaction that a cluster has run, and returns the {@link Outcomes} that its caller should have seen. On
+     * the leader, every table has a DELETE trigger, which restricts UPDATE OR REPLACE. If the cluster has reported that
+     * restriction, the tables here get such a trigger too.
+     */
+    List<String> run(Observation seen) throws SQLException {
+        String restricted = Outcomes.error(SQLiteErrorCode.SQLITE_CONSTRAINT_PINNED.code, "");
+        List<String> tables = seen.outcomes().stream().anyMatch(outcome -> outcome.startsWith(restricted))
+                ? column(connection, "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT GLOB 'sqlite_*'")
+                : List.of();
+        for (String table : tables) {
+            rows(connection, "CREATE TEMP TRIGGER on_%1$s BEFORE DELETE ON %1$s BEGIN SELECT 1; END".formatted(table));
+        }
+        List<String> outcomes = run(seen.plan());
+        for (String table : tables) {
+            rows(connection, "DROP TRIGGER IF EXISTS temp.on_" + table);
+        }
+        return outcomes;
+    }
+
+    private List<String> run(TransactionPlan plan) throws SQLException {
         rows(connection, "PRAGMA foreign_keys = " + plan.foreignKeys());
         rows(connection, "PRAGMA recursive_triggers = " + plan.recursiveTriggers());
         // Reload the schema, because SQLite can keep a view's old column types after its table has been replaced.
@@ -60,14 +80,14 @@ final class ReferenceDatabase implements AutoCloseable {
         return outcomes;
     }
 
-    /** Like {@link #run}, but leaves this database as it is. */
-    List<String> runOnCopy(TransactionPlan plan) throws SQLException {
-        if (!plan.writes() || !plan.commits()) {
-            return run(plan);
+    /** Like {@link #run(Observation)}, but leaves this database as it is. */
+    List<String> runOnCopy(Observation seen) throws SQLException {
+        if (!seen.plan().writes() || !seen.plan().commits()) {
+            return run(seen);
         }
         try (ReferenceDatabase copy = new ReferenceDatabase()) {
             copy.connection.deserialize("main", connection.serialize("main"));
-            return copy.run(plan);
+            return copy.run(seen);
         }
     }
 

@@ -69,7 +69,7 @@ final class SerialReplay {
             }
         }
         unplaced.remove(next);
-        List<String> expected = reference.run(next.plan());
+        List<String> expected = reference.run(next);
         assertThat(expected).as("SQLite's outcomes for %s", next).endsWith(Outcomes.COMMITTED);
         assertThat(next.outcomes())
                 .as("the outcomes of %s", next.plan())
@@ -93,7 +93,7 @@ final class SerialReplay {
     }
 
     private boolean matches(Observation reader) throws SQLException {
-        List<String> expected = reference.runOnCopy(reader.plan());
+        List<String> expected = reference.runOnCopy(reader);
         lastMismatch.put(reader.plan().id(), expected);
         return expected.equals(reader.outcomes());
     }

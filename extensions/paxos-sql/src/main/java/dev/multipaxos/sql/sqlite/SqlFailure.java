@@ -6,6 +6,7 @@ import dev.multipaxos.sql.proto.SqlProto.Result;
 import dev.multipaxos.sql.text.SqlText;
 import java.sql.SQLException;
 import java.util.List;
+import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
 /** A statement or transaction failed. The Java API and the JDBC driver translate this into their own exceptions. */
@@ -56,11 +57,16 @@ public final class SqlFailure extends RuntimeException {
         Failure.Kind kind = Connections.isConstraint(error)
                 ? Failure.Kind.CONSTRAINT
                 : Connections.isTooBig(error) ? Failure.Kind.TOO_LARGE : Failure.Kind.FAILED;
+        int code = error instanceof SQLiteException known ? known.getResultCode().code : 0;
+        String cause = code == SQLiteErrorCode.SQLITE_CONSTRAINT_PINNED.code
+                ? ": with recursive_triggers on, a row that an UPDATE replaces may not change its own table through a"
+                        + " trigger or foreign key action. Delete the conflicting row first"
+                : "";
         return new SqlFailure(
                 Failure.newBuilder()
                         .setKind(kind)
-                        .setMessage(Connections.briefMessage(error) + " (" + SqlText.shown(sql) + ")")
-                        .setCode(error instanceof SQLiteException known ? known.getResultCode().code : 0)
+                        .setMessage(Connections.briefMessage(error) + cause + " (" + SqlText.shown(sql) + ")")
+                        .setCode(code)
                         .build(),
                 List.of());
     }
