@@ -45,7 +45,7 @@ final class ProtocolAssembly {
         Wiring wiring = context.wiring();
         Applier applier = apply.applier;
         lease = lease(context, recovered);
-        transfers = transfers(context, storage, apply);
+        transfers = transfers(context, storage, peers, apply);
         reader = new LogReader(
                 settings.storage(),
                 settings.group(),
@@ -107,7 +107,8 @@ final class ProtocolAssembly {
                 alwaysAlone ? 0 : recovered.journalMetadata().leaseNanosMax());
     }
 
-    private static TransferJob transfers(GroupContext context, JournalQueue storage, ApplyAssembly apply) {
+    private static TransferJob transfers(
+            GroupContext context, JournalQueue storage, PeerAssembly peers, ApplyAssembly apply) {
         TransferJob transfers = new TransferJob(
                 context.identity(),
                 context.settings(),
@@ -115,6 +116,7 @@ final class ProtocolAssembly {
                 storage.writer(),
                 Math.min(GroupContext.PART_BYTES_MAX, context.payloadBytesMax()),
                 apply.applier::covered,
+                peers.network.links()::isConnected,
                 context.mailbox(),
                 context.wiring().transferTime());
         if (context.settings().stateMachine() instanceof CheckpointStateMachine<?, ?> machine) {

@@ -80,6 +80,12 @@ public final class PeerLinks {
                 timing.electionTimeout().toNanos(), timing.heartbeat().toNanos(), timeoutNanos(member));
     }
 
+    /** {@return whether this process has a connection to a member} Any thread may call this. */
+    public boolean isConnected(int member) {
+        LinkState link = links.get(processOf.applyAsInt(member));
+        return link != null && link.isConnected();
+    }
+
     /** {@return whether a member is connected, but has not answered a probe lately} Any thread may call this. */
     public boolean isSilent(int member) {
         LinkState link = links.get(processOf.applyAsInt(member));

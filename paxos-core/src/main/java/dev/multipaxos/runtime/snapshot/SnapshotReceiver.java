@@ -384,9 +384,18 @@ final class SnapshotReceiver {
             abandon(now, "it is no longer needed");
         } else if (nowNanos - now.progressNanos() >= providerNanos && change(now, nowNanos)) {
             providerNanos = Math.min(2 * providerNanos, BACK_OFF_NANOS_MAX);
-        } else {
+        } else if (!leaveIfDisconnected(now, nowNanos)) {
             now.onTime(nowNanos);
         }
+    }
+
+    /** Changes from a disconnected provider to a connected one, and returns whether it did so. */
+    private boolean leaveIfDisconnected(IncomingSnapshot now, long nowNanos) {
+        if (host.isConnected(now.from()) || !now.isCheaperToRestart(nowNanos)) {
+            return false;
+        }
+        offers.keySet().removeIf(member -> member != now.from() && !host.isConnected(member));
+        return change(now, nowNanos);
     }
 
     private void pollExecuted(long nowNanos) {

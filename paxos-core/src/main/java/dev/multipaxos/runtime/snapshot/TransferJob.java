@@ -24,6 +24,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -116,6 +117,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
 
     private final NodeIdentity identity;
     private final Transport transport;
+    private final IntPredicate isConnected;
     private final JournalWriter storage;
     private final Mailbox<? extends SnapshotEvents> mailbox;
     private final TimeSource time;
@@ -139,6 +141,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
      * @param storage provides the durable journal position
      * @param partBytesMax the maximum chunk size
      * @param covered supplies a slot; a snapshot is useful to this node only if it ends after that slot
+     * @param isConnected whether this node has a connection to a member
      */
     public TransferJob(
             NodeIdentity identity,
@@ -147,10 +150,12 @@ public final class TransferJob implements Job, LogReader.Transfers {
             JournalWriter storage,
             int partBytesMax,
             LongSupplier covered,
+            IntPredicate isConnected,
             Mailbox<? extends SnapshotEvents> mailbox,
             TimeSource time) {
         this.identity = identity;
         this.transport = settings.transport();
+        this.isConnected = isConnected;
         this.storage = storage;
         this.mailbox = mailbox;
         this.time = time;
@@ -216,6 +221,11 @@ public final class TransferJob implements Job, LogReader.Transfers {
         public boolean sendBulk(int to, ControlMessage.SnapshotChunk chunk) {
             return transport.sendBulk(
                     to, PeerCodec.head(identity.envelope(to, storage.position()), chunk), PeerCodec.body(chunk));
+        }
+
+        @Override
+        public boolean isConnected(int member) {
+            return isConnected.test(member);
         }
 
         @Override

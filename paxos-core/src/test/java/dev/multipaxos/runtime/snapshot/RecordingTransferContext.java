@@ -5,7 +5,9 @@ import dev.multipaxos.SnapshotTransfer;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /** Records the calls that one side of a snapshot transfer makes to its node. */
@@ -16,7 +18,13 @@ final class RecordingTransferContext implements TransferContext {
     final List<SnapshotStore.Id> toInstall = new ArrayList<>();
     final List<String> listenerEvents = new ArrayList<>();
     final List<Integer> tenths = new ArrayList<>();
+    final Set<Integer> disconnected = new HashSet<>();
     boolean isFull;
+
+    @Override
+    public boolean isConnected(int member) {
+        return !disconnected.contains(member);
+    }
 
     @Override
     public void sendMessage(int to, ControlMessage controlMessage) {

@@ -128,6 +128,33 @@ class SnapshotReceiverTest {
     }
 
     @Test
+    void a_disconnected_provider_is_left_once_it_has_been_silent_for_as_long_as_the_transfer_ran() {
+        offer(1, id);
+        pass(3 * SECOND);
+        part(1, 0, new byte[PART]);
+        offer(2, theirs.put(60, new byte[BYTES]));
+        host.disconnected.add(1);
+
+        pass(3 * SECOND - 1);
+        assertThat(provider()).isOne();
+        pass(1);
+        assertThat(provider()).isEqualTo(2);
+    }
+
+    @Test
+    void a_disconnected_provider_is_left_only_for_a_connected_one() {
+        offer(1, id);
+        offer(2, id);
+        host.disconnected.addAll(List.of(1, 2));
+        pass(SECOND);
+        assertThat(provider()).isOne();
+
+        offer(4, id);
+        pass(0);
+        assertThat(provider()).isEqualTo(4);
+    }
+
+    @Test
     void a_silent_provider_is_retried_while_there_is_no_other() {
         offer(1, id);
         pass(SnapshotReceiver.PROVIDER_NANOS_MAX);
