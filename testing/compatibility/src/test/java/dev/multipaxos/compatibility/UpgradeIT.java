@@ -138,7 +138,9 @@ class UpgradeIT {
             cluster.replace(1, today(version));
         }
         cluster.replace(3, today(version));
-        await().atMost(TIMEOUT).until(() -> cluster.log(3).contains("feature level 13; a downgrade"));
+        // If the earlier version has that level too, an upgraded leader raises it before member 3 is upgraded.
+        int reporter = Version.allowsRollback(version) ? 1 : 3;
+        await().atMost(TIMEOUT).until(() -> cluster.log(reporter).contains("feature level 13; a downgrade"));
         if (Version.allowsRollback(version)) {
             for (int id = 1; id <= 3; id++) {
                 cluster.replace(id, earlier(version));
