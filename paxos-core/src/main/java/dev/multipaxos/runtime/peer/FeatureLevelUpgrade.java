@@ -23,6 +23,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.event.Level;
 
 /**
  * Raises the cluster's feature levels through the log. The levels are four numbers: the library's level, the
@@ -352,12 +353,16 @@ public final class FeatureLevelUpgrade implements Deadlines.Task {
             if (uses(Feature.EVENTS) && !raised.covers(FeatureLevels.EVENTS) && !hasNoSession()) {
                 LOG.warn("timers and sessionEnded stay disabled until every member is upgraded and running: {}", now);
             }
-            LOG.info(
+            FeatureLevels own = identity.levels();
+            boolean differs = !raised.covers(
+                    new FeatureLevels(own.level(), own.version(), own.valueBytes(), own.frameBytes(), 0));
+            LOG.log(
+                    differs ? Level.INFO : Level.DEBUG,
                     "node {} supports {}, and feature level {}; the cluster stays at {}, and level {},"
                             + " until every member supports the same: {}",
                     identity.node(),
-                    identity.levels(),
-                    identity.levels().level(),
+                    own,
+                    own.level(),
                     agreed.now().raisedTo(FeatureLevels.STANDARD), // The text then describes only the application.
                     raised.level(),
                     now);

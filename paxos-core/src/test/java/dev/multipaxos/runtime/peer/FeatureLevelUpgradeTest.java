@@ -3,6 +3,10 @@ package dev.multipaxos.runtime.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Message;
@@ -19,6 +23,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 
 class FeatureLevelUpgradeTest {
 
@@ -122,6 +129,28 @@ class FeatureLevelUpgradeTest {
         connected.remove(3);
 
         assertThat(next(featureLevelUpgrade(own))).isEqualTo(new FeatureLevels(13, 0, 0, 0, 1));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 0", "2, 1"})
+    void an_offline_member_is_logged_only_if_it_holds_something_back(int version, int expectedLines) {
+        FeatureLevels own = new FeatureLevels(FeatureLevels.KNOWN, version, 0, 0);
+        connectPeer(2, 1, own);
+        connectPeer(3, 1, own);
+        connected.remove(3);
+        Logger backend = (Logger) LoggerFactory.getLogger(FeatureLevelUpgrade.class);
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.start();
+        backend.addAppender(lines);
+        backend.setLevel(Level.INFO);
+        try {
+            assertThat(next(featureLevelUpgrade(own))).isEqualTo(new FeatureLevels(13, 0, 0, 0, 1));
+        } finally {
+            backend.setLevel(null);
+            backend.detachAppender(lines);
+        }
+
+        assertThat(lines.list).hasSize(expectedLines);
     }
 
     @Test
