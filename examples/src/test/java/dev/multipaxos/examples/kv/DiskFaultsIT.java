@@ -10,12 +10,13 @@ import dev.multipaxos.examples.kv.demo.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Injects a fault into a real server process at a chosen system call. The fault either kills the process or makes its
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("extended")
 class DiskFaultsIT {
     private static final int KILLS = Integer.getInteger("disk.kills", 4);
+    private static final int KILLS_PER_CLUSTER = 10; // Many more would outlast the load.
     private static final int SYNC_MAX = 60; // the first few fsyncs occur at startup, the others under load
     private static final int OUTSTANDING = 2;
     private static final int MORE = 100;
@@ -39,12 +41,18 @@ class DiskFaultsIT {
         Strace.assumeWorks();
     }
 
-    @Test
-    void servers_killed_at_a_random_fsync_lose_no_acknowledged_write_and_repeat_none() {
-        SplittableRandom random = new SplittableRandom(KILLS);
+    static IntStream killsLeft() {
+        return IntStream.iterate(KILLS, left -> left > 0, left -> left - KILLS_PER_CLUSTER);
+    }
+
+    @ParameterizedTest
+    @MethodSource("killsLeft")
+    void servers_killed_at_a_random_fsync_lose_no_acknowledged_write_and_repeat_none(int killsLeft) {
+        int kills = Math.min(killsLeft, KILLS_PER_CLUSTER);
+        SplittableRandom random = new SplittableRandom(killsLeft);
         cluster.start();
         try (Load load = cluster.load(appends, ledger, OUTSTANDING)) {
-            for (int kill = 1; kill <= KILLS; kill++) {
+            for (int kill = 1; kill <= kills; kill++) {
                 KvCluster.awaitMore(ledger, load, MORE);
                 int victim = 1 + kill % cluster.addresses().size();
                 ServerProcess server = cluster.server(victim);
@@ -59,7 +67,7 @@ class DiskFaultsIT {
             }
             KvCluster.finish(load);
         }
-        assertThat(ledger.acknowledged()).isGreaterThan(KILLS * MORE);
+        assertThat(ledger.acknowledged()).isGreaterThan(kills * MORE);
         cluster.verify(appends, ledger);
     }
 
