@@ -1,5 +1,6 @@
 package dev.multipaxos.storage;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,6 +10,7 @@ import dev.multipaxos.spi.StorageException.Code;
 import dev.multipaxos.storage.Fixture.Lost;
 import dev.multipaxos.storage.Fixture.Stored;
 import dev.multipaxos.storage.directory.MemoryDisk;
+import dev.multipaxos.storage.format.JournalBounds;
 import dev.multipaxos.storage.format.JournalFiles;
 import dev.multipaxos.storage.format.Manifest;
 import dev.multipaxos.storage.format.RecordLayout;
@@ -64,6 +66,50 @@ class DamagedJournalTest extends SmallSegments {
         JournalFiles.rewritePredecessor(
                 disk, second, 1234, JournalFiles.header(disk, second).previousCrc());
         assertStartFails(second, "does not follow");
+    }
+
+    @Test
+    void a_segment_that_follows_other_records_than_those_on_disk_fails_the_start() throws Exception {
+        write(1, 3);
+        String second = JournalFiles.segment(disk, 1);
+        SegmentHeader header = JournalFiles.header(disk, second);
+        JournalFiles.rewritePredecessor(disk, second, header.previousSegment(), header.previousCrc() + 1);
+
+        assertStartFails(JournalFiles.segment(disk, 0), "not the one that the next segment refers to");
+    }
+
+    @Test
+    void the_next_segment_describes_the_last_batch_of_a_segment() throws Exception {
+        write(1, 5);
+        damageHeader(0, 2);
+
+        assertThat(restartToleratingCorruption().lost).containsExactly(new Lost(1, 2, 2, 5, Fixture.NODE));
+    }
+
+    @Test
+    void the_next_segment_describes_no_batch_but_the_last() throws Exception {
+        write(2, 1);
+        write(1, 4);
+        damageHeader(0, 1);
+        damageHeader(0, 2);
+
+        assertThat(restartToleratingCorruption().lost).contains(new Lost(2, 1, 1, 5, Fixture.NODE));
+    }
+
+    /** A later loss of these batches is reported from the bounds. */
+    @Test
+    void a_start_after_a_crash_adds_intact_corrupt_and_copied_batches_to_the_bounds() throws Exception {
+        for (int group = 1; group <= 4; group++) {
+            Stored.of(group, 10 + group, 100).appendTo(storage);
+            storage.sync();
+        }
+        damageHeader(0, 2);
+
+        restartToleratingCorruption();
+
+        assertThat(requireNonNull(JournalFiles.manifest(disk).bounds()).groups().values())
+                .map(JournalBounds.Group::slot)
+                .containsExactly(11L, 12L, 13L, 14L);
     }
 
     @Test

@@ -137,6 +137,28 @@ class JournalReaderTest extends SmallSegments {
     }
 
     @Test
+    void a_read_reports_exactly_the_corrupt_slots_that_no_later_intact_record_replaces() throws Exception {
+        batch(10, 1, 2, 3, 4, 5, 6, 7);
+        batch(10, 6, 2, 3, 9);
+        batch(10, 4);
+        batch(10, 10);
+        String segment = JournalFiles.segment(disk, 0);
+        JournalFiles.damage(disk, segment, JournalFiles.record(disk, segment, 1));
+        JournalFiles.damage(disk, segment, JournalFiles.record(disk, segment, 3));
+        restartToleratingCorruption();
+
+        read(1, 10, Long.MAX_VALUE);
+
+        assertThat(slots()).containsExactly(6L, 2L, 3L, 9L, 10L);
+        assertThat(reader.lost)
+                .containsExactly(
+                        new Lost(1, 1, 1, 0, 0),
+                        new Lost(1, 4, 5, 0, 0),
+                        new Lost(1, 7, 7, 0, 0),
+                        new Lost(1, 4, 4, 0, 0));
+    }
+
+    @Test
     void a_read_whose_only_file_is_trimmed_concurrently_returns_no_records_and_no_corruption() throws Exception {
         write(1, 5);
         almostFull();

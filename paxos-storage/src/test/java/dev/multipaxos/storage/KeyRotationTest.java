@@ -95,6 +95,30 @@ class KeyRotationTest {
     }
 
     @Test
+    void the_key_of_a_segment_that_this_run_began_is_reported_as_needed() throws Exception {
+        try (FileStorage storage = withKeys()) {
+            keys.add("2026", 7);
+            rotate(storage);
+            keys.add("2027", 8);
+            storage.reloadKeys();
+
+            assertThat(storage.encryption()).isEqualTo(new EncryptionStatus("2027", 0, 1, List.of("2026"), ""));
+        }
+    }
+
+    @Test
+    void a_record_that_was_appended_before_a_rotation_stays_with_the_old_key() throws Exception {
+        try (FileStorage storage = withKeys()) {
+            long before = storage.durablePosition();
+            Stored.of(1, 1, 100).appendTo(storage);
+            keys.add("2026", 7);
+            storage.reloadKeys();
+
+            assertThat(storage.rollJournal()).isGreaterThan(before + 100);
+        }
+    }
+
+    @Test
     void a_file_with_an_old_key_is_counted_until_it_is_deleted() throws Exception {
         Queue<Runnable> background = new ArrayDeque<>();
         try (FileStorage storage = started(FileStorage.on(disk, background::add, disk.ids::nextLong)

@@ -13,8 +13,10 @@ import dev.multipaxos.storage.Fixture.Stored;
 import dev.multipaxos.storage.Fixture.TolerantVisitor;
 import dev.multipaxos.storage.crypto.Keys;
 import dev.multipaxos.storage.directory.MemoryDisk;
+import dev.multipaxos.storage.disk.DiskFile;
 import dev.multipaxos.storage.format.JournalFiles;
 import dev.multipaxos.storage.format.Manifest;
+import dev.multipaxos.storage.format.SegmentHeader;
 import dev.multipaxos.util.SkippingVisitor;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -189,6 +191,42 @@ class LostFilesTest implements DamageListener {
         assertThatThrownBy(() -> assertAccountedFor(disk)).hasMessageContaining("MANIFEST is missing");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_salvage_doubts_every_slot_before_a_missing_segment_and_the_next_one(boolean isLast) throws Exception {
+        running().close();
+        disk.remove(isLast ? active() : segments().get(1));
+        if (!isLast) {
+            disk.remove(Manifest.FILE);
+        }
+
+        try (FileStorage storage = on(disk)) {
+            storage.salvage();
+            TolerantVisitor visitor = Fixture.startToleratingCorruption(storage);
+
+            long firstMissing = written.stream()
+                    .filter(record -> !visitor.found.contains(record))
+                    .findFirst()
+                    .orElseThrow()
+                    .slotFrom();
+            int groupBefore = written.get((int) firstMissing - 2).group();
+            assertThat(visitor.lost).contains(new Lost(groupBefore, 1, firstMissing, 5, NODE));
+        }
+    }
+
+    @Test
+    void a_start_leaves_a_last_segment_that_has_lost_only_unused_pages() throws Exception {
+        try (FileStorage storage = on(disk)) {
+            Fixture.start(storage);
+            write(storage, 1);
+            storage.recordEnd();
+        }
+        JournalFiles.cut(disk, active(), Fixture.SEGMENT_BYTES - 4_096);
+
+        assertThat(Fixture.contents(disk)).isEqualTo(written);
+        assertThat(Fixture.contents(disk)).as("after a crash").isEqualTo(written);
+    }
+
     @Test
     void a_member_that_has_lost_its_last_votes_starts_only_if_its_state_covers_them() throws Exception {
         writeAndStop();
@@ -327,6 +365,43 @@ class LostFilesTest implements DamageListener {
             Arrays.fill(disk.bytes(active()), (byte) 0);
             write(storage, 30);
             storage.checkFiles();
+            assertThat(damagedUpTo).hasSize(1);
+        }
+    }
+
+    @Test
+    void a_shortened_segment_is_reported_even_if_later_writes_restore_its_size() throws Exception {
+        try (FileStorage storage = on(disk)) {
+            Fixture.start(storage);
+            write(storage, 2);
+            try (DiskFile file = disk.open(active(), true)) {
+                file.truncate(SegmentHeader.BYTES);
+            }
+            while (disk.bytes(active()).length < Fixture.SEGMENT_BYTES) {
+                write(storage, 1);
+            }
+
+            storage.checkFiles();
+
+            assertThat(damagedUpTo).hasSize(1);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void an_active_segment_that_an_older_copy_has_overwritten_is_reported(boolean isSealedFirst) throws Exception {
+        try (FileStorage storage = on(disk)) {
+            Fixture.start(storage);
+            write(storage, 12); // The last of these is in the segment's last page.
+            byte[] old = disk.bytes(active()).clone();
+            write(storage, 1);
+            System.arraycopy(old, 0, disk.bytes(active()), 0, old.length);
+            if (isSealedFirst) {
+                Stored.of(1, 14, 6_000).appendTo(storage);
+            }
+
+            storage.checkFiles();
+
             assertThat(damagedUpTo).hasSize(1);
         }
     }

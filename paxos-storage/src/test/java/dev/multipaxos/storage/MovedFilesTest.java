@@ -105,6 +105,34 @@ class MovedFilesTest {
     }
 
     @Test
+    void an_earlier_copy_at_the_path_knows_what_it_lacks_before_the_moved_files_are_marked() throws Exception {
+        boolean hasFinished = false;
+        for (int step = 0; !hasFinished; step++) {
+            MemoryDisk disk = new MemoryDisk();
+            FileStorage storage = started(on(disk));
+            MemoryDisk earlier = disk.copy();
+            write(storage, 1);
+            MemoryDisk moved = disk.moveAway();
+            earlier.list().forEach(name -> disk.put(name, earlier.bytes(name)));
+            disk.powerFailsAt = disk.operations + step;
+            try {
+                storage.checkFiles();
+                hasFinished = true;
+            } catch (StorageException e) {
+                assertThat(e).hasRootCauseInstanceOf(MemoryDisk.PowerLoss.class);
+            }
+
+            SplittableRandom random = new SplittableRandom(step);
+            if (!starts(moved.afterPowerLoss(MemoryDisk.Survivors.NOTHING, random))) {
+                boolean pathStarts = starts(disk.afterPowerLoss(MemoryDisk.Survivors.NOTHING, random));
+                assertThat(pathStarts || !hasFinished).isTrue();
+            } else {
+                assertThat(hasFinished).isFalse();
+            }
+        }
+    }
+
+    @Test
     void a_storage_that_cannot_write_the_mark_stops() throws Exception {
         for (int write = 0; ; write++) {
             MemoryDisk disk = new MemoryDisk();

@@ -1,6 +1,7 @@
 package dev.multipaxos.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.DurableStorage.DamageListener;
@@ -377,6 +378,31 @@ class SkippedSegmentsTest {
 
         assertThat(visitor.lost).isEmpty();
         assertThat(slots(visitor)).containsExactly(13L);
+    }
+
+    @Test
+    void a_read_fails_if_a_skipped_segment_cannot_be_opened() throws IOException {
+        writeLog(26);
+        restart(26);
+        disk.unopenable = JournalFiles.segment(disk, 0);
+
+        assertThatThrownBy(() -> storage.read(1, 1, 26, Long.MAX_VALUE, new TolerantVisitor()))
+                .hasRootCauseMessage("too many open files");
+    }
+
+    @Test
+    void the_last_batch_is_replayed_so_that_the_next_header_describes_it() throws IOException {
+        restart(0);
+        writeSlots(1, SLOTS_PER_SEGMENT);
+        storage.trim(1, 0, storage.durablePosition(), Long.MAX_VALUE);
+        Stored.of(1, 13, RECORD_BYTES).appendTo(storage); // This begins a segment, but is not written.
+        disk = disk.copy();
+        restart(SLOTS_PER_SEGMENT);
+        String first = JournalFiles.segment(disk, 0);
+        JournalFiles.damage(disk, first, JournalFiles.batch(disk, first, SLOTS_PER_SEGMENT));
+
+        assertThat(restart(SkippingVisitor.NEEDS_ALL).lost)
+                .containsExactly(new Fixture.Lost(1, 12, 12, 5, Fixture.NODE));
     }
 
     @Test
