@@ -227,19 +227,20 @@ class LostFileHealthTest {
         GroupType<Counter, String, Long> type = GroupType.of("counter", Counter::new, Codec.utf8(), Codec.int64());
         try (PaxosHost host = startHost(data, type, 64 << 10)) {
             try {
-                host.create(type, "a").join();
-                host.create(type, "b").join();
+                List<String> names = List.of("a", "b", "c");
+                names.forEach(name -> host.create(type, name).join());
                 String command = "x".repeat(16 << 10);
                 await(() -> {
-                    host.group(type, "b").propose(command).join();
+                    host.group(type, "c").propose(command).join();
                     return firstWriter.isDone();
                 });
-                // The log of "a" is not empty either, so the journal may ask that group for its snapshot first.
+                // The other logs are not empty either, so the journal may ask one of those groups first.
                 String hung = firstWriter.join();
-                String waiting = hung.equals("a") ? "b" : "a";
+                // The catalog may be counted too, so only a count of two proves that a group waits.
                 await(() -> {
-                    host.group(type, waiting).propose(command).join();
-                    return host.status().health().toString().contains(" more in other groups");
+                    names.forEach(
+                            name -> host.group(type, name).propose(command).join());
+                    return host.status().health().toString().matches("(?s).*[23] more in other groups.*");
                 });
                 assertThat(host.status().health().toString()).contains("in group \"" + hung + "\"");
             } finally {
