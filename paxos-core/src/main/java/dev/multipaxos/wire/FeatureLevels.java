@@ -152,6 +152,11 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
         return new FeatureLevels(Math.min(level, RAISE), version, valueBytes, frameBytes);
     }
 
+    /** {@return a copy that any cluster of the same level, version and limits covers, whichever rules it enables} */
+    public FeatureLevels withNoneEnabled() {
+        return new FeatureLevels(level, version, valueBytes, frameBytes, 0);
+    }
+
     /** Returns whether each number is at least as high as the corresponding required number. */
     public boolean covers(FeatureLevels needed) {
         return level >= needed.level

@@ -79,8 +79,7 @@ public final class FeatureLevelMonitor {
         parts.handshake().require(now);
         parts.storage().require(now);
         // Enabling a feature that all members already had is no upgrade either.
-        boolean hasRisen = !before.raisedTo(atStart)
-                .covers(new FeatureLevels(now.level(), now.version(), now.valueBytes(), now.frameBytes(), 0));
+        boolean hasRisen = !before.raisedTo(atStart).covers(now.withNoneEnabled());
         LOG.log(
                 hasRisen && hasHistory ? Level.INFO : Level.DEBUG,
                 "node {}: every member has {}, and a library of feature level {};"

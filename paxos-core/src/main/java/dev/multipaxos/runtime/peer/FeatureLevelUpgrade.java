@@ -354,8 +354,7 @@ public final class FeatureLevelUpgrade implements Deadlines.Task {
                 LOG.warn("timers and sessionEnded stay disabled until every member is upgraded and running: {}", now);
             }
             FeatureLevels own = identity.levels();
-            boolean differs = !raised.covers(
-                    new FeatureLevels(own.level(), own.version(), own.valueBytes(), own.frameBytes(), 0));
+            boolean differs = !raised.covers(own.withNoneEnabled());
             LOG.log(
                     differs ? Level.INFO : Level.DEBUG,
                     "node {} supports {}, and feature level {}; the cluster stays at {}, and level {},"
