@@ -116,7 +116,7 @@ final class ProtocolAssembly {
                 storage.writer(),
                 Math.min(GroupContext.PART_BYTES_MAX, context.payloadBytesMax()),
                 apply.applier::covered,
-                peers.network.links()::isConnected,
+                peers.network.links()::isReachable,
                 context.mailbox(),
                 context.wiring().transferTime());
         if (context.settings().stateMachine() instanceof CheckpointStateMachine<?, ?> machine) {

@@ -80,10 +80,10 @@ public final class PeerLinks {
                 timing.electionTimeout().toNanos(), timing.heartbeat().toNanos(), timeoutNanos(member));
     }
 
-    /** {@return whether this process has a connection to a member} Any thread may call this. */
-    public boolean isConnected(int member) {
+    /** {@return whether a member is connected and not {@linkplain #isSilent silent}} Any thread may call this. */
+    public boolean isReachable(int member) {
         LinkState link = links.get(processOf.applyAsInt(member));
-        return link != null && link.isConnected();
+        return link != null && link.isReachable();
     }
 
     /** {@return whether a member is connected, but has not answered a probe lately} Any thread may call this. */

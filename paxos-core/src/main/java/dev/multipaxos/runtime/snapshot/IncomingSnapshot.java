@@ -31,7 +31,6 @@ final class IncomingSnapshot {
     private final @Nullable IncomingCheckpoint checkpoint; // the writer, if it skips the files that this node has
     private final TransferContext host;
     private final CRC32C checksum = new CRC32C();
-    private final long begunNanos;
     private int from;
     private int partBytes;
     private int ahead = 1;
@@ -61,7 +60,6 @@ final class IncomingSnapshot {
         this.from = from;
         this.partBytes = partBytesMax;
         this.host = host;
-        this.begunNanos = nowNanos;
         this.progressNanos = nowNanos;
     }
 
@@ -100,11 +98,6 @@ final class IncomingSnapshot {
     /** {@return when the last requested chunk arrived} */
     long progressNanos() {
         return progressNanos;
-    }
-
-    /** {@return whether the transfer has been at a standstill for as long as it ran before} */
-    boolean isCheaperToRestart(long nowNanos) {
-        return nowNanos - progressNanos >= progressNanos - begunNanos;
     }
 
     /** Resumes from the current position with another member that has the same snapshot. */

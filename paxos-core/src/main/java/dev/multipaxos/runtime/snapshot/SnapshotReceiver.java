@@ -77,6 +77,7 @@ final class SnapshotReceiver {
     private @Nullable IncomingSnapshot incoming;
     // Whether the incoming snapshot is durable and the state machine is being restored from it.
     private boolean installing;
+    private long begunNanos; // When the fetch began. A change of provider does not reset it.
     private long keptAliveNanos;
     private long executed;
     private long executedNanos; // The time at which the executed slot last advanced.
@@ -133,6 +134,7 @@ final class SnapshotReceiver {
         boolean isOfHost = HostedSnapshots.isHosted(store) || group == BootstrapConfig.CATALOG;
         boolean isCheap = atOnce || (isOfHost && id.bytes() <= HostedSnapshots.SMALL_BYTES_MAX);
         if (incoming == null && nowNanos >= notBeforeNanos && (isCheap || nowNanos - executedNanos >= STALLED_NANOS)) {
+            begunNanos = nowNanos;
             beginBest(nowNanos);
         }
     }
@@ -384,17 +386,20 @@ final class SnapshotReceiver {
             abandon(now, "it is no longer needed");
         } else if (nowNanos - now.progressNanos() >= providerNanos && change(now, nowNanos)) {
             providerNanos = Math.min(2 * providerNanos, BACK_OFF_NANOS_MAX);
-        } else if (!leaveIfDisconnected(now, nowNanos)) {
+        } else if (!leaveIfUnreachable(now, nowNanos)) {
             now.onTime(nowNanos);
         }
     }
 
-    /** Changes from a disconnected provider to a connected one, and returns whether it did so. */
-    private boolean leaveIfDisconnected(IncomingSnapshot now, long nowNanos) {
-        if (host.isConnected(now.from()) || !now.isCheaperToRestart(nowNanos)) {
+    /**
+     * Changes from an unreachable provider to a reachable one, and returns whether it did so. The transfer must have
+     * stood still for as long as the fetch ran before, so the wait doubles with each change.
+     */
+    private boolean leaveIfUnreachable(IncomingSnapshot now, long nowNanos) {
+        if (host.isReachable(now.from()) || nowNanos - now.progressNanos() < now.progressNanos() - begunNanos) {
             return false;
         }
-        offers.keySet().removeIf(member -> member != now.from() && !host.isConnected(member));
+        offers.keySet().removeIf(member -> member != now.from() && !host.isReachable(member));
         return change(now, nowNanos);
     }
 

@@ -14,10 +14,8 @@ interface TransferContext {
     /** Sends a snapshot chunk. Returns false if the transport rejected it, in which case the caller retries shortly. */
     boolean sendBulk(int to, ControlMessage.SnapshotChunk chunk);
 
-    /** {@return whether this node has a connection to a member} */
-    default boolean isConnected(int member) {
-        return true;
-    }
+    /** {@return whether a member is connected and responds to link probes} */
+    boolean isReachable(int member);
 
     /**
      * Requests a snapshot because a member needs one.

@@ -117,7 +117,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
 
     private final NodeIdentity identity;
     private final Transport transport;
-    private final IntPredicate isConnected;
+    private final IntPredicate isReachable;
     private final JournalWriter storage;
     private final Mailbox<? extends SnapshotEvents> mailbox;
     private final TimeSource time;
@@ -141,7 +141,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
      * @param storage provides the durable journal position
      * @param partBytesMax the maximum chunk size
      * @param covered supplies a slot; a snapshot is useful to this node only if it ends after that slot
-     * @param isConnected whether this node has a connection to a member
+     * @param isReachable whether a member is connected and responds to link probes
      */
     public TransferJob(
             NodeIdentity identity,
@@ -150,12 +150,12 @@ public final class TransferJob implements Job, LogReader.Transfers {
             JournalWriter storage,
             int partBytesMax,
             LongSupplier covered,
-            IntPredicate isConnected,
+            IntPredicate isReachable,
             Mailbox<? extends SnapshotEvents> mailbox,
             TimeSource time) {
         this.identity = identity;
         this.transport = settings.transport();
-        this.isConnected = isConnected;
+        this.isReachable = isReachable;
         this.storage = storage;
         this.mailbox = mailbox;
         this.time = time;
@@ -224,8 +224,8 @@ public final class TransferJob implements Job, LogReader.Transfers {
         }
 
         @Override
-        public boolean isConnected(int member) {
-            return isConnected.test(member);
+        public boolean isReachable(int member) {
+            return isReachable.test(member);
         }
 
         @Override

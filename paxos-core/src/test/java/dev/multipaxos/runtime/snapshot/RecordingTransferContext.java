@@ -18,12 +18,12 @@ final class RecordingTransferContext implements TransferContext {
     final List<SnapshotStore.Id> toInstall = new ArrayList<>();
     final List<String> listenerEvents = new ArrayList<>();
     final List<Integer> tenths = new ArrayList<>();
-    final Set<Integer> disconnected = new HashSet<>();
+    final Set<Integer> unreachable = new HashSet<>();
     boolean isFull;
 
     @Override
-    public boolean isConnected(int member) {
-        return !disconnected.contains(member);
+    public boolean isReachable(int member) {
+        return !unreachable.contains(member);
     }
 
     @Override

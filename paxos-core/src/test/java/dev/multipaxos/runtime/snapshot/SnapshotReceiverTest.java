@@ -128,12 +128,12 @@ class SnapshotReceiverTest {
     }
 
     @Test
-    void a_disconnected_provider_is_left_once_it_has_been_silent_for_as_long_as_the_transfer_ran() {
+    void an_unreachable_provider_is_left_once_it_has_been_silent_for_as_long_as_the_transfer_ran() {
         offer(1, id);
         pass(3 * SECOND);
         part(1, 0, new byte[PART]);
         offer(2, theirs.put(60, new byte[BYTES]));
-        host.disconnected.add(1);
+        host.unreachable.add(1);
 
         pass(3 * SECOND - 1);
         assertThat(provider()).isOne();
@@ -142,10 +142,32 @@ class SnapshotReceiverTest {
     }
 
     @Test
-    void a_disconnected_provider_is_left_only_for_a_connected_one() {
+    void the_wait_doubles_if_each_provider_becomes_unreachable_while_it_sends() {
+        SnapshotStore.Id other = theirs.put(60, new byte[BYTES]);
+        offer(1, id);
+        offer(2, other);
+        host.unreachable.add(1);
+        pass(SECOND);
+        assertThat(provider()).isEqualTo(2);
+
+        for (int seconds : List.of(1, 2, 4)) {
+            int silent = provider();
+            int next = 3 - silent;
+            offer(next, next == 1 ? id : other);
+            host.unreachable.remove(next);
+            host.unreachable.add(silent);
+            pass(seconds * SECOND - 1);
+            assertThat(provider()).isEqualTo(silent);
+            pass(1);
+            assertThat(provider()).isEqualTo(next);
+        }
+    }
+
+    @Test
+    void an_unreachable_provider_is_left_only_for_a_reachable_one() {
         offer(1, id);
         offer(2, id);
-        host.disconnected.addAll(List.of(1, 2));
+        host.unreachable.addAll(List.of(1, 2));
         pass(SECOND);
         assertThat(provider()).isOne();
 

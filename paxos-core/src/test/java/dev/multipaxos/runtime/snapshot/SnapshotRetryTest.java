@@ -19,6 +19,11 @@ class SnapshotRetryTest {
         final List<SnapshotStore.Id> installed = new ArrayList<>();
 
         @Override
+        public boolean isReachable(int member) {
+            return true;
+        }
+
+        @Override
         public void sendMessage(int to, ControlMessage controlMessage) {
             throw new IllegalStateException("unexpected control message");
         }

@@ -40,6 +40,11 @@ class SnapshotTransferTest {
         }
 
         @Override
+        public boolean isReachable(int member) {
+            return true;
+        }
+
+        @Override
         public void sendMessage(int to, ControlMessage controlMessage) {
             post(new SentMessage(node, to, controlMessage));
         }
