@@ -37,6 +37,39 @@ class ReplayTest {
     }
 
     @Test
+    void a_vote_for_a_learned_slot_leaves_it_chosen_and_must_agree() {
+        Replay replay = replay(0, 0);
+        replay.record(new Record.Chosen(2, value("v2")));
+        replay.record(vote(2, FIRST));
+
+        assertThat(replay.finish().entries()).containsExactly(new Entry(2, FIRST, value("v2"), true));
+        assertThatThrownBy(() -> replay.record(new Record.Accepted(2, SECOND, value("other"))))
+                .isInstanceOf(InvariantViolation.class);
+    }
+
+    @Test
+    void a_later_record_replaces_the_lost_record_of_its_slot() {
+        Replay replay = replay(0, 0);
+        replay.damaged(1, 3, FIRST);
+        replay.record(vote(1, FIRST));
+        replay.record(new Record.Chosen(3, value("v3")));
+
+        assertThat(replay.lost()).isEqualTo(SlotRanges.of(2, 2));
+    }
+
+    @Test
+    void records_that_remain_among_trimmed_slots_leave_no_entry() {
+        Replay replay = replay(0, 3);
+        replay.record(vote(2, FIRST));
+        replay.record(vote(4, FIRST));
+
+        Durable durable = replay.finish();
+
+        assertThat(durable.base()).isEqualTo(3);
+        assertThat(durable.entries()).extracting(Entry::slot).containsExactly(4L);
+    }
+
+    @Test
     void an_installed_snapshot_does_not_change_the_promised_ballot() {
         Replay replay = replay(5, 0);
         replay.record(new Record.Promised(SECOND));

@@ -2,6 +2,7 @@ package dev.multipaxos.core;
 
 import static dev.multipaxos.core.Cluster.value;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Message.Accept;
@@ -55,6 +56,22 @@ class UnknownSlotsTest {
         Promise promise = (Promise) cluster.network.get(0).message();
         assertThat(promise.unknown()).containsExactly(new Unknown(1, 1, cluster.node(1).durablePromise));
         assertThat(promise.coveredFrom()).isEqualTo(2);
+    }
+
+    @Test
+    void the_chunks_of_a_promise_cover_every_slot_but_the_lost_ones() {
+        List<Unknown> lost = List.of(new Unknown(3, 4, OLD), new Unknown(7, 7, OLD));
+        LoneReplica node = new LoneReplica(
+                Configuration.majority(1, 2, 3), Parameters.DEFAULT, new Durable(OLD, 0, 0, 0, List.of(), lost));
+
+        node.receive(2, new Prepare(new Ballot(9, 2), 1));
+
+        assertThat(node.sent(Promise.class))
+                .extracting(Promise::coveredFrom, Promise::coveredTo, Promise::unknown)
+                .containsExactly(
+                        tuple(1L, 2L, List.of()),
+                        tuple(5L, 6L, lost.subList(0, 1)),
+                        tuple(8L, Long.MAX_VALUE, lost.subList(1, 2)));
     }
 
     @Test
