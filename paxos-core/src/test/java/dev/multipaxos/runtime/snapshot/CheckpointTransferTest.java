@@ -275,6 +275,11 @@ class CheckpointTransferTest implements TimeSource, TransferContext {
     }
 
     @Override
+    public boolean isReachable(int member) {
+        return true;
+    }
+
+    @Override
     public void sendMessage(int to, ControlMessage message) {
         requests.add((ControlMessage.SnapshotRequest) message);
     }
