@@ -189,7 +189,8 @@ final class NewMember {
             output.line("Create the other members in the same way, each with its own --node, and with" + " --founding "
                     + name);
         }
-        output.line("Then start all of them with cluster(…), or with fixed ids: member(" + node + ", "
+        String start = membership.members().size() == 1 ? "Start it" : "Then start all of them";
+        output.line(start + " with cluster(…), or with fixed ids: member(" + node + ", "
                 + QuorumLayout.expression(membership) + ")" + (alpha == null ? "" : ", Limits.alpha " + alpha) + ". "
                 + command);
     }

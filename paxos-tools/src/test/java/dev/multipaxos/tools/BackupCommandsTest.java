@@ -74,6 +74,7 @@ class BackupCommandsTest {
                 "--members",
                 " 1=" + address + " ,");
         assertThat(recovered.code()).as(recovered.err()).isZero();
+        assertThat(recovered.out()).contains("Start it with").doesNotContain("all of them");
         assertThat(sum(directory.resolve("new 2"), address)).isGreaterThanOrEqualTo(40);
     }
 
