@@ -34,6 +34,22 @@ class ConfigurationTest {
     }
 
     @Test
+    void a_captured_state_has_the_members_from_before_the_changes_that_a_restart_executes_again() {
+        LoneReplica node = new LoneReplica(1, 2);
+        Ballot ballot = node.lead(2);
+        node.step(new Input.Propose(new Value.Reconfigure(7, 0, Changes.voters(1, 2, 3))));
+        node.receive(2, new Message.Accepted(ballot, SlotRanges.of(1, 1), 0));
+        Register changed = node.replica.register();
+        assertThat(changed.version()).isOne();
+        assertThat(node.replica.state().durable().register()).isNull();
+
+        node.step(new Input.Shed());
+        node.step(new Input.Shed());
+
+        assertThat(node.replica.state().durable().register()).isEqualTo(changed);
+    }
+
+    @Test
     void a_former_member_is_needed_until_its_removal_is_settled() {
         Register leaving =
                 Register.founded(Configuration.majority(1, 2)).after(1, new Value.Reconfigure(7, 0, Changes.voters(1)));

@@ -82,15 +82,14 @@ class ForgottenSenderTest {
         node.receive(3, response);
         assertThat(node.readyReads).isEmpty();
 
-        node.receive(4, response);
-        node.receive(5, response);
+        node.step(new Input.Received(2, 201, response));
         assertThat(node.readyReads).containsExactly(7L);
     }
 
     @Test
     void a_lease_is_forgotten() {
         node = new LoneReplica(Configuration.majority(1, 2, 3), Parameters.DEFAULT.withLease(100, 90), Durable.EMPTY);
-        Ballot ballot = node.lead(2);
+        Ballot ballot = node.lead(3);
         node.receive(2, new HeartbeatAck(ballot, 0, 0, 100, 0));
         assertThat(node.replica.leaseUntil()).isEqualTo(90);
 
@@ -114,9 +113,9 @@ class ForgottenSenderTest {
             node.receive(2, new HeartbeatAck(node.replica.ballot(), 0, 0));
             node.receive(3, new HeartbeatAck(node.replica.ballot(), 0, 0));
         }
-        node.step(new Input.Met(99, 9_900));
+        node.step(new Input.Met(99, 0));
 
-        assertThat(node.replica.storage(99)).isEqualTo(9_900);
+        assertThat(node.replica.storage(99)).isZero();
         assertThat(node.replica.storage(2)).isEqualTo(200);
         assertThat(node.replica.voters(1)).contains(1, 7).doesNotContain(6, 99);
     }

@@ -48,6 +48,15 @@ class ReplayTest {
     }
 
     @Test
+    void records_of_the_last_executed_slot_are_skipped() {
+        Replay replay = replay(2, 0);
+        replay.record(new Record.Chosen(2, value("v2")));
+        replay.record(vote(2, FIRST));
+
+        assertThat(replay.finish().entries()).isEmpty();
+    }
+
+    @Test
     void a_later_record_replaces_the_lost_record_of_its_slot() {
         Replay replay = replay(0, 0);
         replay.damaged(1, 3, FIRST);

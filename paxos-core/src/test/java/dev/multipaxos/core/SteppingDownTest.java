@@ -70,6 +70,7 @@ class SteppingDownTest {
         node.promise(3, List.of(new Entry(2, new Ballot(1, 3), value("recovered"), false)), 1);
         assertThat(node.replica.acceptedAt(1)).isEqualTo(Ballot.ZERO);
         assertThat(node.replica.acceptedAt(2)).isEqualTo(own);
+        assertThat(node.replica.isRecovered()).isFalse();
 
         node.step(new Input.Installed(2));
 
@@ -79,6 +80,7 @@ class SteppingDownTest {
     @Test
     void a_leader_has_no_lease_until_one_is_granted_at_its_current_ballot() {
         Ballot first = node.lead(3);
+        assertThat(node.replica.isRecovered()).isTrue();
         assertThat(node.replica.leaseUntil()).isEqualTo(Long.MIN_VALUE);
         node.receive(3, new HeartbeatAck(first, 0, 0, 100, 0));
         assertThat(node.replica.leaseUntil()).isEqualTo(90);
