@@ -39,6 +39,30 @@ class DamagedJournalTest extends SmallSegments {
         JournalFiles.damage(disk, name, JournalFiles.batch(disk, name, batch));
     }
 
+    /** Writes two slots that leave no byte of the first segment unused, and returns the second. */
+    private Stored fillFirstSegment() throws Exception {
+        write(1, 1);
+        long room = (long) Fixture.SEGMENT_BYTES - JournalFiles.batch(disk, JournalFiles.segment(disk, 0), 2);
+        Stored last = Stored.of(1, ++slot, (int) (room - RecordLayout.headerLength(2) - RecordLayout.length(0)));
+        last.appendTo(storage);
+        storage.sync();
+        return last;
+    }
+
+    @Test
+    void a_salvage_reports_a_missing_segment_that_follows_a_full_one() throws Exception {
+        fillFirstSegment();
+        write(1, 4);
+        storage.close();
+        disk.remove(JournalFiles.segment(disk, 1));
+        disk.remove(Manifest.FILE);
+
+        storage = fresh();
+        storage.salvage();
+
+        assertThat(Fixture.startToleratingCorruption(storage).lost).contains(new Lost(1, 1, 3, 5, Fixture.NODE));
+    }
+
     @Test
     void a_segment_of_another_storage_is_not_mistaken_for_an_empty_journal() throws Exception {
         write(1, 1);
@@ -150,11 +174,7 @@ class DamagedJournalTest extends SmallSegments {
     /** A batch header repeats the groups and slots of the previous batch, in case that batch's header is lost. */
     @Test
     void a_batch_that_exactly_fills_its_segment_still_describes_the_previous_batch() throws Exception {
-        write(1, 1);
-        long room = (long) Fixture.SEGMENT_BYTES - JournalFiles.batch(disk, JournalFiles.segment(disk, 0), 2);
-        Stored last = Stored.of(1, 2, (int) (room - RecordLayout.headerLength(2) - RecordLayout.length(0)));
-        last.appendTo(storage);
-        storage.sync();
+        Stored last = fillFirstSegment();
         assertThat(JournalFiles.batch(disk, JournalFiles.segment(disk, 0), 3)).isEqualTo(Fixture.SEGMENT_BYTES);
         damageHeader(0, 1);
         Fixture.TolerantVisitor tolerantVisitor = restartToleratingCorruption();

@@ -12,6 +12,7 @@ import dev.multipaxos.storage.format.RecordLayout;
 import dev.multipaxos.storage.format.SegmentHeader;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -82,6 +83,16 @@ class JournalEndTest {
         List<Stored> batch = List.of(Stored.of(1, 1, 300_000));
         MemoryDisk disk = Fixture.written(List.of(batch));
         assertThat(Fixture.contents(disk)).isEqualTo(batch);
+    }
+
+    @Test
+    void a_batch_does_not_outgrow_a_segment_that_follows_a_larger_one() throws Exception {
+        List<Stored> small = LongStream.rangeClosed(2, 20)
+                .mapToObj(slot -> Stored.of(1, slot, 3_000))
+                .toList();
+        List<List<Stored>> batches = List.of(List.of(Stored.of(1, 1, 100_000)), small);
+
+        assertThat(Fixture.contents(Fixture.written(batches))).isEqualTo(Fixture.flat(batches));
     }
 
     /** Each group in a batch needs an entry in the batch header, and that space must be counted too. */
