@@ -27,6 +27,11 @@ public record Requirement(FeatureLevels levels, String refusal, boolean differs,
     private static final int DIFFERS_TAG = CommonProto.Requirement.DIFFERENT_STATE_FIELD_NUMBER << 3 | WIRETYPE_VARINT;
     private static final int STORE_TAG = CommonProto.Requirement.STORES_FIELD_NUMBER << 3 | WIRETYPE_LENGTH_DELIMITED;
 
+    /** Drops {@link FeatureLevels#enabledLevel}, which is not stored: a reader must support a level, enabled or not. */
+    public Requirement {
+        levels = new FeatureLevels(levels.level(), levels.version(), levels.valueBytes(), levels.frameBytes());
+    }
+
     /** Creates the requirement for the data directory of a node whose state has not diverged. */
     public Requirement(FeatureLevels levels, String refusal) {
         this(levels, refusal, false);
