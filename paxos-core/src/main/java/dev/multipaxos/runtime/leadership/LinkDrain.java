@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>It measures the round trips, and resumes without waiting for the result.
  * </ol>
  *
- * <p>The drain ends early if the links turn out to be no longer than those of the would-be successor. Owned by the
- * event loop.
+ * <p>The drain ends early if the links turn out to be no longer than those of the would-be successor. A drain pauses
+ * all peers, so they share the limit on drains, and a process that waits for its turn joins the drain of a peer. Owned
+ * by the event loop.
  */
 final class LinkDrain {
     /** The result is valid for this many windows, which is also the shortest interval between two drains. */
@@ -27,6 +28,9 @@ final class LinkDrain {
 
     /** A drain that lasts this many windows and two round trips ends without a result. */
     private static final int WINDOWS_MAX = 2;
+
+    /** A leader that looks distant asks for a drain at least once in this many windows. */
+    private static final int WANTED_WINDOWS = 2;
 
     private record Hold(long sinceNanos, long untilNanos) {}
 
@@ -37,6 +41,8 @@ final class LinkDrain {
     private final Set<Integer> drainedPeers = new TreeSet<>(); // The peers whose links to this process are empty.
     private boolean isActive;
     private boolean hasResult;
+    private boolean isWanted;
+    private long wantedNanos; // When the last drain was asked for.
     private long startNanos;
     private long roundTripNanos;
     private long rivalNanos; // The distance of the would-be successor from its quorum.
@@ -49,14 +55,26 @@ final class LinkDrain {
                 new TransferRateLimit(VALID_WINDOWS * rules.windowNanos(), 8 * VALID_WINDOWS * rules.windowNanos());
     }
 
-    /** Starts to drain the links, unless that was done recently. Much more distant peers are not waited for. */
+    /** Starts to drain the links, unless a process did so recently. Much more distant peers are not waited for. */
     void begin(long quorumNanos, long successorNanos, long nowNanos) {
-        if (drains.allows(nowNanos)) {
-            drains.count(nowNanos);
-            isActive = true;
-            hasResult = false;
+        if (!isActive) {
+            isWanted = true;
+            wantedNanos = nowNanos;
             roundTripNanos = quorumNanos;
             rivalNanos = successorNanos;
+            takeTurn(nowNanos);
+        }
+    }
+
+    /** Counts a drain if the limit allows one, and measures in it if that is still wanted. */
+    private void takeTurn(long nowNanos) {
+        if (!drains.allows(nowNanos)) {
+            return;
+        }
+        drains.count(nowNanos);
+        if (isWanted && nowNanos - wantedNanos <= WANTED_WINDOWS * rules.windowNanos()) {
+            isActive = true;
+            hasResult = false;
             startNanos = nowNanos;
             drainedPeers.clear();
             requestedNanos = nowNanos - rules.periodNanos();
@@ -107,6 +125,7 @@ final class LinkDrain {
         if (purpose.drains()) {
             Hold hold = holds.get(peer);
             holds.put(peer, new Hold(hold == null ? nowNanos : hold.sinceNanos(), nowNanos + 2 * rules.periodNanos()));
+            takeTurn(nowNanos);
         } else if (purpose.wantsResponse()) {
             holds.remove(peer);
         } else if (purpose.isDrained() && isActive) {
