@@ -38,6 +38,7 @@ final class DistanceTracker {
     private final Minimum usual = new Minimum();
     private long periods;
     private int silentPeriods;
+    private boolean isShrinking;
     private long echoedNanos; // The newest report of this process that the peer has confirmed.
     private long peerSentNanos; // The peer's timestamp in its last report; 0 if there is none.
     private long receivedNanos;
@@ -70,6 +71,7 @@ final class DistanceTracker {
         silentPeriods = 0;
         long sample = Math.max(0, nowNanos - sentNanos - echo.heldNanos());
         long distance = Math.min(sample, Math.max(0, probeNanos));
+        isShrinking = distance < recent.get();
         recent.add(distance);
         usual.add(distance);
         if (sentNanos == drainedSentNanos) {
@@ -97,6 +99,11 @@ final class DistanceTracker {
     void onDrained(long startNanos, long nowNanos) {
         drainedSentNanos = hasConfirmed(startNanos) ? nowNanos | 1 : 0;
         drainedNanos = UNKNOWN;
+    }
+
+    /** {@return whether the last round trip was shorter than all recent ones, as it is while a queue empties} */
+    boolean isShrinking() {
+        return isShrinking;
     }
 
     long recentNanos() {

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>Its process holds back proposals, and asks its peers to hold back their proposals and forwards.
  *   <li>It waits until probes have shown, to it and to its peers, that the earlier frames have arrived.
+ *   <li>It waits until the round trips stop shrinking, because heartbeats have queued behind those frames.
  *   <li>It measures the round trips, and resumes without waiting for the result.
  * </ol>
  *
@@ -97,7 +98,7 @@ final class LinkDrain {
         }
         hasResult = true;
         links.forEach((peer, link) -> hasResult &= link.recentNanos() / 2 > roundTripNanos
-                || (transit.isDrained(peer, startNanos) && drainedPeers.contains(peer)));
+                || (transit.isDrained(peer, startNanos) && drainedPeers.contains(peer) && !link.isShrinking()));
         boolean isNear =
                 links.values().stream().noneMatch(link -> FitnessRules.isFarther(link.recentNanos(), rivalNanos));
         if (hasResult || isNear || nowNanos - startNanos >= WINDOWS_MAX * rules.windowNanos() + 2 * roundTripNanos) {
