@@ -193,7 +193,8 @@ final class RunningGroup {
 
     /** Processes all input that has arrived for the group. */
     void turn() {
-        long before = replica.top() + replica.chosenUpTo();
+        long topBefore = replica.top();
+        long chosenBefore = replica.chosenUpTo();
         quiescence.meet();
         DiskSpace.Level room = journal.space().level();
         loop.onSpaceLevelSeen(room);
@@ -209,7 +210,7 @@ final class RunningGroup {
             if (replica.isHandingOver()) {
                 loop.tickScheduler().wake(place); // A transfer makes progress only in visits.
             }
-            if (staysOnPath(replica.top() + replica.chosenUpTo() > before)) {
+            if (staysOnPath(hasProgressed(topBefore, chosenBefore))) {
                 return;
             }
         }
@@ -218,7 +219,12 @@ final class RunningGroup {
         }
         boolean hasOnlyApplyWork = node.hasOnlyApplyWork() && node.backlogBytes() < FEW_BYTES;
         afterTurn(hasOnlyApplyWork);
-        loop.tickScheduler().turned(place, replica.top() + replica.chosenUpTo() > before, hasOnlyApplyWork);
+        loop.tickScheduler().turned(place, hasProgressed(topBefore, chosenBefore), hasOnlyApplyWork);
+    }
+
+    /** A vote behind an open slot is no progress, because that slot may need a visit to be sent or fetched again. */
+    private boolean hasProgressed(long topBefore, long chosenBefore) {
+        return replica.chosenUpTo() > chosenBefore || (replica.top() > topBefore && topBefore <= chosenBefore);
     }
 
     private int slotsInFlightMax() {

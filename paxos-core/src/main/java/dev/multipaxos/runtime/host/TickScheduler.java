@@ -132,7 +132,7 @@ final class TickScheduler {
      * Records that a group has processed its input. A group whose log has grown is making progress, so it needs no
      * ticks for now.
      *
-     * @param hasGrown whether the group has cast a vote or has learned that a value is chosen
+     * @param hasGrown whether the chosen prefix has grown, or the group has voted in the slot after that prefix
      * @param hasOnlyApplyWork whether the group only has a few slots left to execute
      */
     void turned(Place place, boolean hasGrown, boolean hasOnlyApplyWork) {

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiFunction;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -121,6 +122,37 @@ class FaultEfficiencyTest {
         EfficiencyTrial.run((trial, cluster) -> check(trial, cluster, 1_000, leader -> {
             cluster.network().closeConnectionsTo(1 + cluster.random.nextInt(3));
         }));
+    }
+
+    @Test
+    void a_follower_that_keeps_voting_soon_fetches_the_slots_that_it_has_missed() {
+        checkGap((leader, follower) -> (from, to, frame) -> from != leader || to != follower);
+    }
+
+    @Test
+    void a_leader_that_keeps_proposing_soon_repeats_the_slots_whose_votes_were_lost() {
+        checkGap((leader, follower) -> (from, to, frame) -> to != leader);
+    }
+
+    /** Loses some frames for 50 ms, while commands keep arriving at a follower. */
+    private static void checkGap(BiFunction<Integer, Integer, SimulatedNetwork.Filter> loss) {
+        EfficiencyTrial.runFromMembers((trial, cluster) -> {
+            cluster.roundTrip(trial.draw("rttMillis", 1, 30) * MILLI);
+            cluster.start();
+            int leader = cluster.leader();
+            int follower = cluster.others(leader).get(0);
+            new OpenLoopClient(cluster, () -> follower, 100, 50);
+            cluster.pass(trial.draw("healthyMillis", 1_000, 2_000) * MILLI);
+            long begun = cluster.now();
+
+            cluster.network().filter = loss.apply(leader, follower);
+            cluster.propose(leader, 0, 100);
+            cluster.pass(50 * MILLI);
+            cluster.network().filter = SimulatedNetwork.Filter.ALL;
+            cluster.pass(2 * SECOND);
+
+            trial.atMost("pause in ms", cluster.calls().longestPauseMillis(begun, cluster.now()), 400);
+        });
     }
 
     @Test
