@@ -366,13 +366,15 @@ final class Election {
     /**
      * Grants the pre-vote if four conditions hold: this node has not heard from a leader recently, it would promise the
      * ballot, it has not granted a lease that forbids supporting the candidate, and it supports no other candidate. Of
-     * two nodes that request pre-votes from each other, the one with the lower ballot gives way.
+     * two nodes that request pre-votes from each other, the one with the lower ballot gives way. A leader that
+     * requests a pre-vote for a higher ballot has stepped down, so it does not count as a leader.
      */
     PreVoteReply respond(PreVote message, Ballot promised, long chosenUpTo, boolean barred) {
         int requester = message.ballot().node();
         boolean givesWay = candidate == self && phase == Phase.PRE_VOTING && preVoted.isBelow(message.ballot());
+        boolean hasSteppedDown = requester == leader.node() && leader.isBelow(message.ballot());
         boolean grants = phase != Phase.LEADING
-                && leaderTimeoutTicks == 0
+                && (leaderTimeoutTicks == 0 || hasSteppedDown)
                 && !barred
                 && promised.isBelow(message.ballot())
                 && (supportTicks == 0 || candidate == requester || givesWay);

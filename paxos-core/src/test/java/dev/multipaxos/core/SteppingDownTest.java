@@ -7,6 +7,8 @@ import dev.multipaxos.core.Message.Accept;
 import dev.multipaxos.core.Message.Entry;
 import dev.multipaxos.core.Message.Heartbeat;
 import dev.multipaxos.core.Message.HeartbeatAck;
+import dev.multipaxos.core.Message.PreVote;
+import dev.multipaxos.core.Message.PreVoteReply;
 import dev.multipaxos.core.Message.Prepare;
 import dev.multipaxos.core.Message.Rejected;
 import dev.multipaxos.core.Message.TakeOver;
@@ -42,6 +44,20 @@ class SteppingDownTest {
 
         assertThat(node.replica.ballot()).isNotEqualTo(own);
         assertThat(node.refusedReads).containsExactly(7L);
+    }
+
+    @Test
+    void a_follower_grants_only_the_pre_vote_with_which_its_leader_shows_that_it_has_stepped_down() {
+        LoneReplica follower = new LoneReplica(1, 2, 3);
+        follower.receive(2, new Heartbeat(HIGHER, 0, 0, 0));
+
+        follower.receive(3, new PreVote(new Ballot(10, 3), 0));
+        follower.receive(2, new PreVote(HIGHER, 0)); // This one is from before the election.
+        follower.receive(2, new PreVote(new Ballot(10, 2), 0));
+
+        assertThat(follower.sent(PreVoteReply.class))
+                .extracting(PreVoteReply::granted)
+                .containsExactly(false, false, true);
     }
 
     @Test
