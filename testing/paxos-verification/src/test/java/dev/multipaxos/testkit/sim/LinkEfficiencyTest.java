@@ -151,15 +151,20 @@ class LinkEfficiencyTest {
             int proposer = trial.draw("proposer", 1, 3);
             int follower = cluster.others(cluster.leader()).get(0);
             long before = cluster.bytesTo(follower);
+            long begun = cluster.now();
 
             for (int i = 0; i < 3; i++) {
                 cluster.propose(proposer, 0, bytes);
                 cluster.awaitCalls();
                 cluster.pass(SECOND);
             }
+            long after = cluster.bytesTo(follower);
+            // Heartbeats grow with the time and not with the commands, so an idle time of equal length is deducted.
+            cluster.pass(cluster.now() - begun);
+            long idle = cluster.bytesTo(follower) - after;
 
             trial.atMost("elections", cluster.elections() - elections, 0);
-            trial.atMost("bytes per committed byte", (cluster.bytesTo(follower) - before) / (3.0 * bytes), 1.1);
+            trial.atMost("bytes per committed byte", (after - before - idle) / (3.0 * bytes), 1.1);
             trial.atLeast("share of successes", cluster.calls().share(Calls.Call::isSuccess), 1);
         });
     }
