@@ -6,6 +6,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.group.GroupRuntime;
+import dev.multipaxos.runtime.snapshot.HostedSnapshots;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.catalog.GroupEntry;
@@ -57,6 +58,7 @@ final class HostInvariantChecker {
     private final Map<Integer, GroupChecker> groups = new TreeMap<>();
     private final Map<String, GroupChecker> newest = new HashMap<>(); // by name
     private final Map<Long, Part> parts = new HashMap<>(); // by host and placement number
+    private final Map<Integer, Map<Long, Long>> largeOffers = new HashMap<>(); // the last time, by group and slot
     private final GroupChecker catalog;
     private long groupFrames;
     private long prepares;
@@ -95,6 +97,13 @@ final class HostInvariantChecker {
     /** {@return the number of slots that all groups except the catalog have chosen} */
     long choices() {
         return groups.values().stream().mapToLong(GroupChecker::chosenUpTo).sum();
+    }
+
+    /** {@return how many different large snapshots the members of a group have offered since the given time} */
+    long largeSnapshotsOffered(int group, long sinceMicros) {
+        return largeOffers.getOrDefault(group, Map.of()).values().stream()
+                .filter(micros -> micros >= sinceMicros)
+                .count();
     }
 
     // ---- the lives of groups
@@ -182,6 +191,12 @@ final class HostInvariantChecker {
         GroupChecker group = isOfCatalog ? catalog : groups.get(envelope.group());
         groupFrames += isOfCatalog ? 0 : 1;
         prepares += !isOfCatalog && message instanceof Message.Prepare ? 1 : 0;
+        if (content instanceof ControlMessage.SnapshotOffer offer
+                && offer.id().bytes() > HostedSnapshots.SMALL_BYTES_MAX) {
+            largeOffers
+                    .computeIfAbsent(envelope.group(), id -> new HashMap<>())
+                    .put(offer.id().slot(), cluster.now());
+        }
         if (group != null && group.sent(envelope.from(), host.incarnationNumber(), message)) {
             cluster.elected();
         }

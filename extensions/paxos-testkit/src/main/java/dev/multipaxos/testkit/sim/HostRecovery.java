@@ -134,6 +134,17 @@ final class HostRecovery {
         return lateMicros <= 0 ? Duration.ZERO : elections(LINGER_ELECTIONS).plusNanos(1_000 * lateMicros);
     }
 
+    /**
+     * {@return how much later one of the groups may recover because its members need large snapshots} A member accepts
+     * such a snapshot only after a second, in which another member may still supply the log.
+     */
+    Duration delayOfLargeSnapshots(Set<Integer> groups, long sinceMicros) {
+        return onSlowestClock(Duration.ofSeconds(groups.stream()
+                .mapToLong(group -> world.witness.largeSnapshotsOffered(group, sinceMicros))
+                .max()
+                .orElse(0)));
+    }
+
     private long measuredResponseNanos() {
         return world.up().stream()
                 .map(host -> host.runtime().catalogNode().assembly().network().links())
@@ -180,9 +191,10 @@ final class HostRecovery {
         Set<Integer> waiting = new TreeSet<>();
         groups().forEach(group -> waiting.add(group.id()));
         Map<List<Integer>, CompletableFuture<?>> calls = new HashMap<>(); // The key is (group, host).
+        long beganMicros = world.now();
         world.await(
                 what,
-                limit,
+                () -> limit.get().plus(delayOfLargeSnapshots(waiting, beganMicros)),
                 () -> {
                     Catalog catalog = world.catalog();
                     for (int id : List.copyOf(waiting)) {

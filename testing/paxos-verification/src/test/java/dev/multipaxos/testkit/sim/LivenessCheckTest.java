@@ -50,6 +50,32 @@ class LivenessCheckTest {
         assertThat(checks.delayOfStaleFrames(world.now())).isZero();
     }
 
+    @Test
+    void only_a_large_snapshot_is_accepted_after_a_second_and_gives_its_group_that_time() {
+        SteppedHosts world = new SteppedHosts(1);
+        HostRecovery checks = new HostRecovery(world);
+        world.bootstrap(3);
+        int small = world.create(Ledger.Kind.SMALL, "small");
+        int large = world.create(Ledger.Kind.LARGE, "large");
+        world.write(3, "small", 1); // An empty member would not wait.
+        world.write(3, "large", 1);
+        world.host(3).kill();
+        world.write(1, "small", 6);
+        world.write(1, "large", 6);
+        long began = world.now();
+
+        world.host(3).start();
+        world.await(world.propose(3, "small"));
+        assertThat(world.now() - began).isLessThan(1_000_000);
+        world.await(world.propose(3, "large"));
+        assertThat(world.now() - began).isBetween(1_000_000L, 2_000_000L);
+
+        assertThat(checks.delayOfLargeSnapshots(Set.of(small), began)).isZero();
+        assertThat(checks.delayOfLargeSnapshots(Set.of(small, large), began))
+                .isBetween(Duration.ofSeconds(1), Duration.ofSeconds(2));
+        assertThat(checks.delayOfLargeSnapshots(Set.of(large), world.now())).isZero();
+    }
+
     private static void restartAfterCommand(SteppedHosts world, int host) {
         world.await(world.propose(host, "g0"));
         world.pass(world.timing.tick());
