@@ -109,11 +109,12 @@ final class ForwardPacer {
     }
 
     /**
-     * Gives up the late flights that can no longer be in transit. Their commands may be resent much later or never, and
-     * must not hold up the others meanwhile.
+     * Gives up the late or expired flights that can no longer be in transit. Their commands may be resent much later or
+     * never, and must not hold up the others meanwhile.
      */
     void forgetLost(LeaderLink link, long nowNanos) {
-        while ((window.isOverdue(nowNanos) || hasQueue(nowNanos))
+        while (!window.isEmpty()
+                && (window.isOverdue(nowNanos) || hasQueue(nowNanos) || window.first().last.isDone())
                 && !hasArrived(window.first(), nowNanos)
                 && link.isLost(window.first().sentNanos, window.first().last.forwardBytes())) {
             window.removeFirst();

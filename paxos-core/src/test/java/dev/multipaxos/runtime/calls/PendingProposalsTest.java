@@ -147,6 +147,28 @@ class PendingProposalsTest {
     }
 
     @Test
+    void the_forward_of_an_expired_call_holds_up_no_command_after_a_stall_has_lengthened_the_latency() {
+        long second = 1_000_000_000;
+        ForwardPacer forwards = new ForwardPacer();
+        ProposeCall<String> stalled = added();
+        stalled.forwarded(8, 0);
+        forwards.onSent(stalled, 40_000, 0);
+        assertThat(requestBudget.enter(1, 1)).isTrue();
+        ProposeCall<String> expired = new ProposeCall<>(requestBudget, Bytes.utf8("x"), Codec.utf8(), 7 * second, null);
+        expired.forwarded(9, 0);
+        forwards.onSent(expired, 100, 0);
+        forwards.endFlight(0);
+        assertThat(forwards.room(5 * second)).isZero();
+        forwards.confirm(8);
+        assertThat(forwards.room(6 * second)).as("the link must first run empty").isZero();
+        expired.expire();
+
+        forwards.forgetLost(LeaderLink.UNMEASURED, 8 * second);
+
+        assertThat(forwards.room(8 * second)).isPositive();
+    }
+
+    @Test
     void a_refusal_fails_the_commands_that_it_names_with_overloaded() {
         ProposeCall<String> first = added();
         ProposeCall<String> second = added();
