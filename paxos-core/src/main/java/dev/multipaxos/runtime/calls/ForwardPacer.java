@@ -114,7 +114,9 @@ final class ForwardPacer {
      */
     void forgetLost(LeaderLink link, long nowNanos) {
         while (!window.isEmpty()
-                && (window.isOverdue(nowNanos) || hasQueue(nowNanos) || window.first().last.isDone())
+                && (window.isOverdue(nowNanos)
+                        || hasQueue(nowNanos)
+                        || window.first().last.isDone())
                 && !hasArrived(window.first(), nowNanos)
                 && link.isLost(window.first().sentNanos, window.first().last.forwardBytes())) {
             window.removeFirst();

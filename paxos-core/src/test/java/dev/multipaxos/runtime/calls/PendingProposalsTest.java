@@ -160,7 +160,9 @@ class PendingProposalsTest {
         forwards.endFlight(0);
         assertThat(forwards.room(5 * second)).isZero();
         forwards.confirm(8);
-        assertThat(forwards.room(6 * second)).as("the link must first run empty").isZero();
+        assertThat(forwards.room(6 * second))
+                .as("the link must first run empty")
+                .isZero();
         expired.expire();
 
         forwards.forgetLost(LeaderLink.UNMEASURED, 8 * second);

@@ -65,6 +65,7 @@ public final class GroupStorage implements DurableStorage {
     private volatile @Nullable DamageListener listener;
     private int group;
     private volatile String name = "";
+    private volatile boolean isTooLong; // Whether the last compaction found no running node and no room for the log.
     private volatile String trimObstacle = "";
 
     // The following fields are guarded by this.
@@ -224,6 +225,7 @@ public final class GroupStorage implements DurableStorage {
     public synchronized void opened(Owner by) {
         isOpening = false;
         owner = by;
+        isTooLong = false;
     }
 
     /** Allows records to be appended while no node is running on this storage. */
@@ -343,6 +345,7 @@ public final class GroupStorage implements DurableStorage {
             obsoleteUpTo = upTo;
             bytesSinceTrim = 0;
             isDamaged = false;
+            isTooLong = false;
             trimObstacle = "";
             journal.setNewObsolete(true);
         }
@@ -396,17 +399,17 @@ public final class GroupStorage implements DurableStorage {
     }
 
     /** Records whether the log is too long to be copied. A running member reports by itself why its log is long. */
-    void setTooLong(boolean isTooLong) {
-        trimObstacle = isTooLong && owner == null
-                ? "group " + PeerText.quoted(name)
-                        + " is not running, and the disk has no room to copy its log. Fix the"
-                        + " cause and restart the host, or move the group to another host"
-                : "";
+    synchronized void setTooLong(boolean is) {
+        isTooLong = is && owner == null;
+        trimObstacle = "";
     }
 
     /** {@return why the last compaction could not release this group's segments, and the remedy; empty if it could} */
     String trimObstacle() {
-        return trimObstacle;
+        return isTooLong
+                ? "group " + PeerText.quoted(name) + " is not running, and the disk has no room to copy its log. Fix"
+                        + " the cause and restart the host, or move the group to another host"
+                : trimObstacle;
     }
 
     synchronized boolean hasUntrimmed() {

@@ -5,12 +5,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Retention;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.Ballot;
+import dev.multipaxos.core.Record;
+import dev.multipaxos.core.Value;
+import dev.multipaxos.runtime.host.journal.GroupStorage;
 import dev.multipaxos.runtime.host.journal.SharedJournal;
 import dev.multipaxos.runtime.host.journal.StorageJob;
 import dev.multipaxos.runtime.loop.BatchQueue;
 import dev.multipaxos.runtime.snapshot.Throttle;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.wire.stored.RecordCodec;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -64,12 +69,8 @@ class HostFullDiskTest {
     @Test
     void compaction_and_small_snapshots_that_do_not_fit_on_a_full_disk_wait_for_free_space() throws IOException {
         SimulatedDisk disk = new SimulatedDisk("disk");
-        try (FileStorage files =
-                FileStorage.on(disk, Runnable::run, world.random::nextLong).withSegmentBytes(64 << 10)) {
-            SharedJournal journal = new SharedJournal(
-                    files, 16 << 20, Retention.defaults().withKeepBytes(0), new Throttle(1 << 20, 0), () -> {});
-            journal.forCatalog().open(1, Bytes.utf8("hosts"));
-            journal.forCatalog().replay((group, kind, from, to, body) -> {});
+        try (FileStorage files = filesOn(disk)) {
+            SharedJournal journal = openJournal(files);
             StorageJob job = new StorageJob(journal, new BatchQueue<>(), () -> {}, world);
             snapshotAllGroups(journal, 1);
             drain(job);
@@ -93,6 +94,55 @@ class HostFullDiskTest {
                     .as("the journal compaction has finished")
                     .anyMatch(name -> !disk.list().contains(name));
         }
+    }
+
+    @Test
+    void a_group_whose_log_could_not_be_copied_is_no_longer_reported_once_it_runs() throws IOException {
+        SimulatedDisk disk = new SimulatedDisk("disk");
+        try (FileStorage files = filesOn(disk)) {
+            SharedJournal journal = openJournal(files);
+            StorageJob job = new StorageJob(journal, new BatchQueue<>(), () -> {}, world);
+            GroupStorage group = journal.part(1);
+            group.opened(new IdleOwner());
+            Record vote = new Record.Accepted(1, new Ballot(1, 1), Value.NO_OP);
+            group.append(1, RecordCodec.kind(vote), 1, 1, 1, 1, RecordCodec.head(vote), Bytes.EMPTY);
+            group.close();
+
+            disk.fill(0);
+            job.idle();
+            drain(job);
+            assertThat(journal.trimObstacles()).anyMatch(obstacle -> obstacle.contains("is not running"));
+
+            group.opened(new IdleOwner());
+            assertThat(journal.trimObstacles()).allMatch(String::isEmpty);
+        }
+    }
+
+    private static final class IdleOwner implements GroupStorage.Owner {
+        @Override
+        public void takeSnapshot(Runnable then) {
+            then.run();
+        }
+
+        @Override
+        public boolean isWitness() {
+            return false;
+        }
+
+        @Override
+        public void verify(SnapshotStore.Reader snapshot) {}
+    }
+
+    private FileStorage filesOn(SimulatedDisk disk) {
+        return FileStorage.on(disk, Runnable::run, world.random::nextLong).withSegmentBytes(64 << 10);
+    }
+
+    private static SharedJournal openJournal(FileStorage files) throws IOException {
+        SharedJournal journal = new SharedJournal(
+                files, 16 << 20, Retention.defaults().withKeepBytes(0), new Throttle(1 << 20, 0), () -> {});
+        journal.forCatalog().open(1, Bytes.utf8("hosts"));
+        journal.forCatalog().replay((group, kind, from, to, body) -> {});
+        return journal;
     }
 
     /**
