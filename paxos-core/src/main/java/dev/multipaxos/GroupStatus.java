@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param moving whether the group is moving between hosts, or its number of replicas is changing
  * @param leader the host that leads the group, or 0 if this host knows no leader
  * @param leaderless how long the group has run here without a known leader; zero if a leader is known. An earlier
- *     leader through which this host could not commit does not count
+ *     leader counts only for as long as this host could commit through it
  * @param chosenUpTo the last slot of the chosen (committed) prefix on this host
  * @param behindSlots the number of slots that are known to be chosen but are not yet applied here
  * @param slotsPerSecond the number of slots chosen in the last second

@@ -18,7 +18,7 @@ final class GroupView {
 
     private volatile int leader; // The leader's host, or 0 if no leader is known.
     private volatile long sinceNanos; // The time at which the leader last changed.
-    private volatile long unservedNanos; // The time at which the last leader that could commit was lost.
+    private volatile long unservedNanos; // When this host last ceased to have a leader that could commit.
     private boolean wasServed; // Whether a leader could commit since then.
     private volatile long chosenUpTo;
     private volatile long behindSlots;
@@ -75,13 +75,27 @@ final class GroupView {
     }
 
     /**
-     * Ends the time without a leader if this host can commit through the known one. It is called once a second, and
-     * when slots are chosen. Those alone prove nothing, because they also reach a host that the leader does not hear.
+     * Ends the time without a leader if this host can commit through the known one, and otherwise begins it. It is
+     * called once a second.
      */
-    void confirmLeader(GroupRuntime<?, ?> node, GroupEntry entry) {
-        if (leader != 0 && !wasServed) {
-            wasServed = commitObstacle(node, entry).isEmpty();
+    void checkLeader(GroupRuntime<?, ?> node, GroupEntry entry, long nowNanos) {
+        if (leader != 0) {
+            setServed(commitObstacle(node, entry).isEmpty(), nowNanos);
         }
+    }
+
+    /** Called when slots are chosen. Those alone prove nothing, because they also reach a host that is not heard. */
+    void confirmLeader(GroupRuntime<?, ?> node, GroupEntry entry, long nowNanos) {
+        if (!wasServed) {
+            checkLeader(node, entry, nowNanos);
+        }
+    }
+
+    private void setServed(boolean isServed, long nowNanos) {
+        if (wasServed && !isServed) {
+            unservedNanos = nowNanos;
+        }
+        wasServed = isServed;
     }
 
     /** {@return whether slots were chosen since the last {@link #update}} */
@@ -99,9 +113,8 @@ final class GroupView {
     void update(Replica replica, long nowNanos) {
         int known = Placement.hostOf(replica.leader());
         if (known != leader) {
-            if (known == 0 && wasServed) {
-                unservedNanos = nowNanos;
-                wasServed = false;
+            if (known == 0) {
+                setServed(false, nowNanos);
             }
             sinceNanos = nowNanos;
             leader = known;

@@ -264,8 +264,10 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     /** Updates the measurements that are taken once a second. */
     void measure() {
         view.count();
-        confirmLeader();
         Open<S, C, R> now = open;
+        if (now != null) {
+            view.checkLeader(now.node(), entry, loop.nowNanos());
+        }
         reportStalled(
                 now == null
                         ? failure != null
@@ -275,7 +277,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     void confirmLeader() {
         Open<S, C, R> now = open;
         if (now != null) {
-            view.confirmLeader(now.node(), entry);
+            view.confirmLeader(now.node(), entry, loop.nowNanos());
         }
     }
 

@@ -99,6 +99,23 @@ class HostReadinessTest {
         awaitReady(1, false);
     }
 
+    @Test
+    void an_idle_leader_that_could_not_commit_stays_unready_when_a_command_makes_it_step_down() {
+        start(3);
+        world.host(2).ledger(GROUP).throwsNext = true;
+        world.host(3).ledger(GROUP).throwsNext = true;
+        world.await(world.propose(1, GROUP));
+        awaitReady(1, false);
+        world.pass(Duration.ofSeconds(10));
+        assertThat(world.leader(GROUP)).isEqualTo(1);
+
+        CompletableFuture<Long> unused = world.propose(1, GROUP);
+        world.await("the leader steps down", Duration.ofSeconds(5), () -> world.leader(GROUP) == 0);
+        world.pass(Duration.ofSeconds(1));
+
+        assertThat(health(1).isReady()).isFalse();
+    }
+
     /** Host 3 still answers heartbeats, so the leader stays. Host 2 could vote, but not as the member that it was. */
     @Test
     void a_replica_that_its_host_has_deleted_does_not_count_as_a_voter() {
