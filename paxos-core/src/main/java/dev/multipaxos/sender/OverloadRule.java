@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>A session is overloaded for a timeout once it offers more than it is served, and has more commands pending than
  *       it is served in that time. Commands with longer timeouts are not affected.
- *   <li>It may then send five commands for every four results, and the others are refused at once. Each command that it
- *       sends keeps its {@link SessionQueue}s short.
+ *   <li>It may then send five commands for every four results, and the others are refused at once. While it offers
+ *       more than it is served, each command that it sends keeps its {@link SessionQueue}s short.
  *   <li>The overload ends once the session offers no more than it is served, or pauses until it has all results.
  * </ol>
  *
@@ -79,19 +79,25 @@ public final class OverloadRule<C extends OverloadRule.Call> {
             }
         }
         offeredNanos = call.queuedNanos();
-        if (sheds(call)) {
+        if (isOverloadedFor(call)) {
             if (credit < 1) {
                 refuser.accept(call);
                 return;
             }
             credit--;
+        }
+        if (sheds(call)) {
             unnumbered.shortenFor(call);
         }
         unnumbered().add(call);
     }
 
-    /** {@return whether the session is overloaded for the call's timeout} */
+    /** {@return whether a call displaces those that have waited long} A queue that is shrinking needs no help. */
     public boolean sheds(C call) {
+        return offered > served && isOverloadedFor(call);
+    }
+
+    private boolean isOverloadedFor(C call) {
         return overloadedTimeoutNanos != 0 && SessionQueue.isNoLonger(call.timeoutNanos(), overloadedTimeoutNanos);
     }
 

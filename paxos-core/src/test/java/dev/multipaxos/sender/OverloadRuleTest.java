@@ -55,6 +55,21 @@ class OverloadRuleTest {
     }
 
     @Test
+    void no_command_displaces_others_while_the_caller_offers_less_than_it_is_served() {
+        run(2, 7_250);
+        Call call = new Call(nowNanos, 4_000 * MILLI, 0, 0);
+        assertThat(rule.sheds(call)).isTrue();
+
+        // The period in which the excess has ended still counts as overloaded.
+        nowNanos += 500 * MILLI;
+        serve(1);
+        serve(2);
+        offer(1);
+
+        assertThat(rule.sheds(call)).isFalse();
+    }
+
+    @Test
     void a_burst_is_accepted_once_the_caller_has_waited_for_its_results() {
         run(2, 7_000);
         run(0, 300);
