@@ -40,6 +40,7 @@ final class LinkDrain {
     private final TransferRateLimit drains;
     private final Map<Integer, Hold> holds = new TreeMap<>(); // The peers that are draining their links.
     private final Set<Integer> drainedPeers = new TreeSet<>(); // The peers whose links to this process are empty.
+    private final Set<Integer> pausedPeers = new TreeSet<>(); // The peers to which no waiting proposals are sent.
     private boolean isActive;
     private boolean hasResult;
     private boolean isWanted;
@@ -93,6 +94,12 @@ final class LinkDrain {
         if (!holds.isEmpty()) {
             holds.values().removeIf(hold -> nowNanos - hold.untilNanos() >= 0);
         }
+        if (!pausedPeers.isEmpty()) {
+            pausedPeers.stream()
+                    .filter(peer -> !holds.containsKey(peer))
+                    .forEach(peer -> transit.setPaused(peer, false));
+            pausedPeers.retainAll(holds.keySet());
+        }
         if (!isActive) {
             return null;
         }
@@ -139,9 +146,14 @@ final class LinkDrain {
         return !holds.isEmpty() && holds.containsKey(peer);
     }
 
-    /** {@return whether everything that was sent to a peer before its request has arrived} */
-    boolean isDrainedFor(int peer, PeerLinks transit) {
+    /** Pauses the link to a peer that is draining it, and returns whether everything sent before has arrived. */
+    boolean drainFor(int peer, PeerLinks transit) {
         Hold hold = holds.get(peer);
-        return hold != null && transit.isDrained(peer, hold.sinceNanos());
+        if (hold == null) {
+            return false;
+        }
+        pausedPeers.add(peer);
+        transit.setPaused(peer, true);
+        return transit.isDrained(peer, hold.sinceNanos());
     }
 }

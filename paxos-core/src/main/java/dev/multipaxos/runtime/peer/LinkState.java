@@ -179,7 +179,13 @@ final class LinkState {
         }
         return isSettled(sinceNanos, Integer.MAX_VALUE, nowNanos)
                 && longFrames.acknowledgedUpToNanos == longFrames.probedNanos
-                && window.isEmpty();
+                && window.isIdle();
+    }
+
+    /** Implements {@link PeerLinks#setPaused}. */
+    void setPaused(boolean isPaused, long nowNanos) {
+        window.setPaused(isPaused);
+        sendWaiting(nowNanos);
     }
 
     /** Records that a settled frame had no response, so that the next probe is worth its cost. */
@@ -249,9 +255,13 @@ final class LinkState {
             lastRoundTripNanos = nowNanos - sentNanos;
             roundTrip.add(Math.min(lastRoundTripNanos, limitNanos));
             window.onResponse(sentNanos, nowNanos);
-            while (window.sendNext()) {
-                afterWindowed(nowNanos);
-            }
+            sendWaiting(nowNanos);
+        }
+    }
+
+    private void sendWaiting(long nowNanos) {
+        while (window.sendNext()) {
+            afterWindowed(nowNanos);
         }
     }
 }

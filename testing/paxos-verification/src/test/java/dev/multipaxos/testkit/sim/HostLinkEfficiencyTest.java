@@ -143,6 +143,29 @@ class HostLinkEfficiencyTest {
     }
 
     @Test
+    @Tag("slow")
+    void a_distant_leader_leaves_although_its_link_cannot_carry_the_commands_of_another_leader() {
+        EfficiencyTrial.runFromHosts((trial, cluster) -> {
+            cluster.start(2);
+            int slow = IntStream.rangeClosed(1, 3)
+                    .filter(cluster::leadsCatalog)
+                    .findFirst()
+                    .orElseThrow();
+            prefer(cluster, group -> cluster.others(slow).get(0), 5);
+            new OpenLoopClient(cluster, cluster::leader, COMMAND_BYTES, 1_000);
+            cluster.roundTrip(slow, trial.draw("rttMillis", 180, 220) * MILLI);
+            cluster.limitLinks(slow, BYTES_PER_SECOND, 20 * MILLI);
+            cluster.pass(20 * SECOND);
+            long settled = cluster.now();
+            cluster.pass(20 * SECOND);
+
+            trial.atMost("catalogs led by the distant host", cluster.leadsCatalog(slow) ? 1 : 0, 0);
+            trial.atMost("later pause in ms", cluster.calls().longestPauseMillis(settled, cluster.now()), 100);
+            trial.atLeast("share of successes", cluster.calls().share(Calls.Call::isSuccess), 0.999);
+        });
+    }
+
+    @Test
     void no_leader_looks_distant_because_of_the_commands_of_other_leaders() {
         EfficiencyTrial.runOnHosts((trial, cluster) -> {
             cluster.roundTrip(trial.draw("rttMillis", 40, 100) * MILLI);

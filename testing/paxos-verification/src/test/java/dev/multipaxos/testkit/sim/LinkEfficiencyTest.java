@@ -5,6 +5,7 @@ import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -248,7 +249,8 @@ class LinkEfficiencyTest {
                     .endedIn(cluster.now() - SECOND, cluster.now())
                     .millis(0.99);
 
-            int slow = cluster.others(cluster.leader()).get(0);
+            List<Integer> others = cluster.others(cluster.leader());
+            int slow = others.get(cluster.leadsCatalog(others.get(0)) ? 1 : 0);
             cluster.roundTrip(slow, trial.draw("rttMillis", 1, 300) * MILLI);
             cluster.limitLinks(slow, trial.draw("megabits", 1, 4) * BYTES_PER_MEGABIT, 20 * MILLI);
             long begun = cluster.now();

@@ -300,6 +300,12 @@ final class ResourceCluster extends SimulatedCluster<ResourceProcess> {
         return leader;
     }
 
+    /** {@return whether a process is a host that leads the catalog} */
+    boolean leadsCatalog(int member) {
+        return node(member) instanceof ResourceHost host
+                && host.runtime().catalogNode().replica().isLeader();
+    }
+
     /** {@return the ids of all members but one} */
     List<Integer> others(int member) {
         return processes.stream()
