@@ -97,7 +97,8 @@ public final class OverloadRule<C extends OverloadRule.Call> {
         return offered > served && isOverloadedFor(call);
     }
 
-    private boolean isOverloadedFor(C call) {
+    /** {@return whether the session is overloaded for the call's timeout} */
+    public boolean isOverloadedFor(C call) {
         return overloadedTimeoutNanos != 0 && SessionQueue.isNoLonger(call.timeoutNanos(), overloadedTimeoutNanos);
     }
 

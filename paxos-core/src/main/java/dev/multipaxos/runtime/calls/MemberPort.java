@@ -145,7 +145,7 @@ final class MemberPort implements SessionSender.Port<ProposeCall<?>> {
             call.withdraw(ProposeCall.TERM_ENDED);
             return;
         }
-        if (sender.overload().sheds(call)) {
+        if (sender.overload().isOverloadedFor(call)) {
             countResults(call.queuedNanos());
         }
         sender.add(call);
