@@ -188,7 +188,7 @@ final class LinkState {
         sendWaiting(nowNanos);
     }
 
-    /** Records that a settled frame had no response, so that the next probe is worth its cost. */
+    /** Records that a frame was lost, so that the next probe is worth its cost. */
     void onLoss() {
         longPauseNanos = heartbeatNanos;
     }
@@ -254,6 +254,9 @@ final class LinkState {
         if (!response.isLong()) {
             lastRoundTripNanos = nowNanos - sentNanos;
             roundTrip.add(Math.min(lastRoundTripNanos, limitNanos));
+            if (window.awaitsResponseBefore(sentNanos)) {
+                onLoss(); // Short probes keep their order, so the link drops frames, and may have dropped long probes.
+            }
             window.onResponse(sentNanos, nowNanos);
             sendWaiting(nowNanos);
         }

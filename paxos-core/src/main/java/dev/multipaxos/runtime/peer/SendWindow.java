@@ -111,6 +111,11 @@ final class SendWindow {
         marks.add(new Mark(nowNanos, sentUpTo, sentUpTo - acknowledgedUpTo));
     }
 
+    /** {@return whether a probe from before the given time has had no response} */
+    boolean awaitsResponseBefore(long probedNanos) {
+        return !marks.isEmpty() && marks.getFirst().probedNanos() - probedNanos < 0;
+    }
+
     void onResponse(long probedNanos, long nowNanos) {
         Mark acknowledged = null;
         while (!marks.isEmpty() && marks.getFirst().probedNanos() - probedNanos <= 0) {

@@ -60,6 +60,20 @@ class PeerLinksTest {
     }
 
     @Test
+    void long_probes_stop_backing_off_when_a_short_probe_is_lost() {
+        sent.add(1, 1, LONG);
+        assertThat(isResentWithin(20_000, 1, true, false, 0)).isFalse();
+        unanswered.clear();
+        while (unanswered.isEmpty()) { // until a long probe begins the longest pause
+            assertThat(isResentWithin(10, 1, true, false, 0)).isFalse();
+        }
+
+        assertThat(isResentWithin(2 * ELECTION, 1, false, false, 0)).isFalse();
+
+        assertThat(isResentWithin(2 * ELECTION, 1, true, true, 0)).isTrue();
+    }
+
+    @Test
     void a_slot_that_was_never_sent_needs_no_evidence() {
         sent.add(1, 3, SHORT);
         sent.add(7, 9, SHORT);
