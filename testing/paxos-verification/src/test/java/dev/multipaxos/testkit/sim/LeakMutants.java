@@ -124,9 +124,9 @@ final class LeakMutants {
                 runtime(
                         "calls/PendingReads",
                         "LEASED_READS_KEPT",
-                        "reads that were served under a lease stay queued and are served repeatedly",
+                        "the first read that was served under a lease stays queued and is served repeatedly",
                         "waiting.addAll(leased);\n        }\n        leased.clear();",
-                        "waiting.addAll(leased);\n        }"),
+                        "waiting.addAll(leased);\n        }\n        leased.subList(1, leased.size()).clear();"),
                 core(
                         "Proposer",
                         "BYTES_IN_FLIGHT_CREEP",
