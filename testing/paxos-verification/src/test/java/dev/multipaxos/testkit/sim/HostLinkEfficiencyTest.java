@@ -30,24 +30,26 @@ class HostLinkEfficiencyTest {
         cluster.pass(seconds * SECOND);
     }
 
-    private static int leaderOf(ResourceCluster cluster, int group) {
+    private static int leaderOf(ResourceCluster cluster, int group, int otherwise) {
         for (ResourceProcess host : cluster.nodes()) {
             Replica replica = host.replica(group);
             if (replica != null && replica.isLeader()) {
                 return host.id();
             }
         }
-        return 1;
+        return otherwise;
     }
 
-    /** Keeps commands outstanding for some time, at the leaders of all groups in turn. */
+    /** Keeps commands outstanding for some time, at the latest leaders of all groups in turn. */
     private static void load(ResourceCluster cluster, long outstanding, int seconds) {
         List<Calls.Call> open = new ArrayList<>();
+        int[] leaders = IntStream.generate(() -> 1).limit(cluster.groups()).toArray();
         int group = 0;
         for (long until = cluster.now() + seconds * SECOND; cluster.now() < until; cluster.pass(20 * MILLI)) {
             open.removeIf(call -> call.endedAt >= 0);
             for (; open.size() < outstanding; group = (group + 1) % cluster.groups()) {
-                open.add(cluster.propose(leaderOf(cluster, group), group, COMMAND_BYTES));
+                leaders[group] = leaderOf(cluster, group, leaders[group]);
+                open.add(cluster.propose(leaders[group], group, COMMAND_BYTES));
             }
         }
         cluster.awaitCalls();
@@ -127,7 +129,7 @@ class HostLinkEfficiencyTest {
 
             OpenLoopClient client = new OpenLoopClient(
                     cluster,
-                    () -> leaderOf(cluster, sent[0]++ % cluster.groups()),
+                    () -> leaderOf(cluster, sent[0]++ % cluster.groups(), 1),
                     commandBytes,
                     trial.draw("loadPercent", 100, 400) * capacity / 100);
             cluster.pass(45 * SECOND);

@@ -70,8 +70,10 @@ class SlowMemberEfficiencyTest {
             int preferred = trial.draw("preferred", 1, 3);
             prefer(cluster, preferred);
             new OpenLoopClient(cluster, cluster::leader, SHORT_BYTES, 50);
-            cluster.roundTrip(preferred, trial.draw("rttMillis", 100, 200) * MILLI);
+            long roundTrip = trial.draw("rttMillis", 100, 200) * MILLI;
             for (int second = 0; second < 20; second++) {
+                // A sudden 200 ms would add up with a heartbeat interval to the election timeout, like a failure.
+                cluster.roundTrip(preferred, second == 0 ? Math.min(roundTrip, 180 * MILLI) : roundTrip);
                 cluster.pass(SECOND);
                 Checks.check(cluster.leader() == preferred, () -> "member " + cluster.leader() + " has taken over");
             }
