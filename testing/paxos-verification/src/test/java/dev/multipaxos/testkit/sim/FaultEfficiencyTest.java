@@ -6,9 +6,7 @@ import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.CommandReader;
 import dev.multipaxos.wire.WireException;
-import dev.multipaxos.wire.catalog.HostHeartbeat;
 import dev.multipaxos.wire.peer.ControlMessage;
-import dev.multipaxos.wire.peer.PeerCodec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -100,12 +98,8 @@ class FaultEfficiencyTest {
     /** Returns the session and the number of each command that a frame forwards. */
     private static List<List<Long>> forwardedIn(Bytes frame) {
         List<List<Long>> found = new ArrayList<>();
-        HostInvariantChecker.Content content = new HostInvariantChecker.Content();
         try {
-            if (!HostHeartbeat.isIn(frame)) {
-                PeerCodec.decode(frame, content);
-            }
-            if (content.decoded instanceof ControlMessage.Forward forward) {
+            if (SteppedHosts.decoded(frame) instanceof ControlMessage.Forward forward) {
                 for (CommandReader commands = new CommandReader(forward.commands()); commands.next(); ) {
                     found.add(List.of(commands.session(), commands.sequence()));
                 }

@@ -3,6 +3,7 @@ package dev.multipaxos.testkit.sim;
 import static dev.multipaxos.testkit.sim.ResourceCluster.MILLI;
 import static dev.multipaxos.testkit.sim.ResourceCluster.SECOND;
 
+import dev.multipaxos.wire.peer.ControlMessage.Fitness;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,7 +86,18 @@ class QueueEfficiencyTest {
         cluster.pass(trial.draw("seconds", 8 + seconds, 8 + seconds) * SECOND);
         long ended = cluster.now();
         client.rate(capacity / 2);
+        // A leader may drain its links once in 10 s. The time to recover then counts from the end of that pause.
+        long[] resumed = {ended};
+        cluster.network().filter = (from, to, frame) -> {
+            if (SteppedHosts.decoded(frame) instanceof Fitness report
+                    && report.purpose().drains()) {
+                resumed[0] = cluster.now();
+            }
+            return true;
+        };
         cluster.pass(4 * SECOND);
+        long recovering = resumed[0];
+        cluster.pass(recovering - ended);
 
         Calls during = cluster.calls().endedIn(ended - seconds * SECOND, ended);
         Calls failed = during.where(call -> !call.isSuccess());
@@ -94,7 +106,8 @@ class QueueEfficiencyTest {
         trial.atMost("p90 of failures in ms", failed.millis(0.9), 1_000);
         Calls after = cluster.calls().sentIn(ended + 2 * SECOND, ended + 3 * SECOND);
         trial.atLeast("share of successes 2 s later", after.share(Calls.Call::isSuccess), 1);
-        trial.atMost("p50 in ms 2 s later", after.millis(0.5), 250);
+        Calls recovered = cluster.calls().sentIn(recovering + 2 * SECOND, recovering + 3 * SECOND);
+        trial.atMost("p50 in ms 2 s later", recovered.millis(0.5), 250);
     }
 
     @Test

@@ -57,15 +57,20 @@ final class SteppedHosts extends SimulatedHosts<SteppedHost> implements TimeSour
 
     /** {@return the protocol message in a frame of one of the application's groups; null for any other frame} */
     static @Nullable Message messageIn(Bytes frame) {
+        return decoded(frame) instanceof Message message && isOfGroup(frame) ? message : null;
+    }
+
+    /** {@return the protocol or control message in a frame between peers; null for the heartbeat of a host} */
+    static @Nullable Object decoded(Bytes frame) {
         HostInvariantChecker.Content content = new HostInvariantChecker.Content();
         try {
-            if (isOfGroup(frame)) {
+            if (!HostHeartbeat.isIn(frame)) {
                 PeerCodec.decode(frame, content);
             }
         } catch (WireException e) {
             throw new AssertionError(e);
         }
-        return content.decoded instanceof Message message ? message : null;
+        return content.decoded;
     }
 
     @Override
