@@ -201,7 +201,7 @@ public final class FitnessReports {
         }
         if (report.purpose().wantsResponse()) {
             gauge.update(machine.applyShare(), nowNanos);
-            boolean isDrained = report.purpose().drains() && machine.drain().drainFor(from, network.links());
+            boolean isDrained = report.purpose().drains() && machine.drain().isDrainedFor(from, network.links());
             send(from, isDrained ? Purpose.DRAINED : Purpose.INFORM);
         }
     }

@@ -27,7 +27,7 @@ final class LinkDrain {
     /** The result is valid for this many windows, which is also the shortest interval between two drains. */
     private static final int VALID_WINDOWS = 10;
 
-    /** A drain that lasts this many windows and two round trips ends without a result. */
+    /** A drain ends after this many windows and two round trips, without a result if its own frames fill all links. */
     private static final int WINDOWS_MAX = 2;
 
     /** A leader that looks distant asks for a drain at least once in this many windows. */
@@ -40,7 +40,6 @@ final class LinkDrain {
     private final TransferRateLimit drains;
     private final Map<Integer, Hold> holds = new TreeMap<>(); // The peers that are draining their links.
     private final Set<Integer> drainedPeers = new TreeSet<>(); // The peers whose links to this process are empty.
-    private final Set<Integer> pausedPeers = new TreeSet<>(); // The peers to which no waiting proposals are sent.
     private boolean isActive;
     private boolean hasResult;
     private boolean isWanted;
@@ -94,12 +93,6 @@ final class LinkDrain {
         if (!holds.isEmpty()) {
             holds.values().removeIf(hold -> nowNanos - hold.untilNanos() >= 0);
         }
-        if (!pausedPeers.isEmpty()) {
-            pausedPeers.stream()
-                    .filter(peer -> !holds.containsKey(peer))
-                    .forEach(peer -> transit.setPaused(peer, false));
-            pausedPeers.retainAll(holds.keySet());
-        }
         if (!isActive) {
             return null;
         }
@@ -108,7 +101,10 @@ final class LinkDrain {
                 || (transit.isDrained(peer, startNanos) && drainedPeers.contains(peer) && !link.isShrinking()));
         boolean isNear =
                 links.values().stream().noneMatch(link -> FitnessRules.isFarther(link.recentNanos(), rivalNanos));
-        if (hasResult || isNear || nowNanos - startNanos >= WINDOWS_MAX * rules.windowNanos() + 2 * roundTripNanos) {
+        boolean isLate = nowNanos - startNanos >= WINDOWS_MAX * rules.windowNanos() + 2 * roundTripNanos;
+        if (hasResult || isNear || isLate) {
+            // A link that is too slow for a peer's backlog never empties. It must not keep a distant leader in place.
+            hasResult |= isLate && links.keySet().stream().anyMatch(peer -> transit.isDrained(peer, startNanos));
             isActive = false;
             links.values().forEach(link -> link.onDrained(startNanos, nowNanos));
             return Purpose.REQUEST;
@@ -146,14 +142,9 @@ final class LinkDrain {
         return !holds.isEmpty() && holds.containsKey(peer);
     }
 
-    /** Pauses the link to a peer that is draining it, and returns whether everything sent before has arrived. */
-    boolean drainFor(int peer, PeerLinks transit) {
+    /** {@return whether everything that was sent to a peer before its request has arrived} */
+    boolean isDrainedFor(int peer, PeerLinks transit) {
         Hold hold = holds.get(peer);
-        if (hold == null) {
-            return false;
-        }
-        pausedPeers.add(peer);
-        transit.setPaused(peer, true);
-        return transit.isDrained(peer, hold.sinceNanos());
+        return hold != null && transit.isDrained(peer, hold.sinceNanos());
     }
 }

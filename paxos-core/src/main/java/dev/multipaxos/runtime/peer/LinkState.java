@@ -94,9 +94,9 @@ final class LinkState {
         return window;
     }
 
-    /** {@return whether a proposal of this size must pass the {@link #window}} */
+    /** {@return whether a proposal of this size may count as short, and must therefore pass the {@link #window}} */
     boolean isWindowed(int payloadBytes) {
-        return isConnected && respondsToProbes && payloadBytes <= SHORT_PAYLOAD_BYTES_MAX;
+        return isConnected && respondsToProbes && payloadBytes < Probe.PADDING_BYTES;
     }
 
     /** Sends a probe if the window needs an acknowledgement. Called after each frame that has passed the window. */
@@ -179,13 +179,7 @@ final class LinkState {
         }
         return isSettled(sinceNanos, Integer.MAX_VALUE, nowNanos)
                 && longFrames.acknowledgedUpToNanos == longFrames.probedNanos
-                && window.isIdle();
-    }
-
-    /** Implements {@link PeerLinks#setPaused}. */
-    void setPaused(boolean isPaused, long nowNanos) {
-        window.setPaused(isPaused);
-        sendWaiting(nowNanos);
+                && window.isEmpty();
     }
 
     /** Records that a frame was lost, so that the next probe is worth its cost. */
@@ -258,13 +252,9 @@ final class LinkState {
                 onLoss(); // Short probes keep their order, so the link drops frames, and may have dropped long probes.
             }
             window.onResponse(sentNanos, nowNanos);
-            sendWaiting(nowNanos);
-        }
-    }
-
-    private void sendWaiting(long nowNanos) {
-        while (window.sendNext()) {
-            afterWindowed(nowNanos);
+            while (window.sendNext()) {
+                afterWindowed(nowNanos);
+            }
         }
     }
 }

@@ -130,11 +130,6 @@ public final class PeerLinks {
         return link(member).isDrained(sinceNanos, clock.nowNanos());
     }
 
-    /** Stops or resumes the proposals that wait for the link to a member. They may need many seconds to cross it. */
-    public void setPaused(int member, boolean isPaused) {
-        link(member).setPaused(isPaused, clock.nowNanos());
-    }
-
     /**
      * Returns whether a proposal can no longer be in transit to half of the given peers, and otherwise probes them.
      * Nothing is in transit to a peer that is not connected, so it does not count.

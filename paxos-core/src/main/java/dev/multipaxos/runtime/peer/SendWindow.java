@@ -37,7 +37,6 @@ final class SendWindow {
     private long acknowledgedUpTo;
 
     private long windowBytes = WINDOW_BYTES_MIN;
-    private boolean isPaused;
 
     /** Creates a window that delays other frames by about the given time plus one round trip. */
     SendWindow(long queueNanos) {
@@ -66,7 +65,7 @@ final class SendWindow {
 
     /** Sends the oldest waiting frame if the window has room, and returns whether it did. */
     boolean sendNext() {
-        if (isIdle() || sentUpTo - acknowledgedUpTo >= windowBytes) {
+        if (waiting.isEmpty() || sentUpTo - acknowledgedUpTo >= windowBytes) {
             return false;
         }
         Waiting next = waiting.remove();
@@ -83,15 +82,6 @@ final class SendWindow {
     /** {@return whether no frame waits} */
     boolean isEmpty() {
         return waiting.isEmpty();
-    }
-
-    /** {@return whether no waiting frame will be sent when the window has room} */
-    boolean isIdle() {
-        return isPaused || waiting.isEmpty();
-    }
-
-    void setPaused(boolean paused) {
-        isPaused = paused;
     }
 
     boolean hasSent(long position) {

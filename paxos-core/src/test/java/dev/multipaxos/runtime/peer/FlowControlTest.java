@@ -73,25 +73,10 @@ class FlowControlTest {
         assertSent(HEARTBEAT, prepare);
     }
 
-    @Test
-    void waiting_messages_leave_only_after_a_pause_of_the_link() {
-        link.setPaused(true, 0);
-        acknowledge();
-        assertSent(HEARTBEAT);
-
-        link.setPaused(false, 0);
-
-        assertSent(HEARTBEAT, ACCEPT, HEARTBEAT, TAKE_OVER);
-    }
-
     private void openWindow() {
-        acknowledge();
-        assertThat(link.window().isEmpty()).isTrue();
-    }
-
-    private void acknowledge() {
         long probedNanos = probes.get(probes.size() - 1).sentNanos();
         link.onResponse(new Probe(probedNanos, false, true, 0), probedNanos + 1);
+        assertThat(link.window().isEmpty()).isTrue();
     }
 
     private void assertSent(Message... messages) {

@@ -113,6 +113,12 @@ class PeerLinksTest {
     }
 
     @Test
+    void every_proposal_that_may_share_the_connection_of_the_heartbeats_passes_the_window() {
+        assertThat(link.isWindowed(Probe.PADDING_BYTES - 1)).isTrue();
+        assertThat(link.isWindowed(Probe.PADDING_BYTES)).isFalse();
+    }
+
+    @Test
     void a_replaced_connection_is_evidence() {
         sent.add(1, 1, LONG);
         assertThat(isResentWithin(1_000, 1, false, false, 0)).isFalse();

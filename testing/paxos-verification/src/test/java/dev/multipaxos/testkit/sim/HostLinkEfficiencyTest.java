@@ -146,7 +146,17 @@ class HostLinkEfficiencyTest {
 
     @Test
     @Tag("slow")
-    void a_distant_leader_leaves_although_its_link_cannot_carry_the_commands_of_another_leader() {
+    void a_distant_leader_leaves_although_its_link_cannot_carry_the_short_commands_of_another_leader() {
+        checkDistantLeaderLeaves(COMMAND_BYTES, 1_000);
+    }
+
+    @Test
+    @Tag("slow")
+    void a_distant_leader_leaves_although_its_link_cannot_carry_the_long_commands_of_another_leader() {
+        checkDistantLeaderLeaves(17_000, 50);
+    }
+
+    private static void checkDistantLeaderLeaves(int commandBytes, int perSecond) {
         EfficiencyTrial.runFromHosts((trial, cluster) -> {
             cluster.start(2);
             int slow = IntStream.rangeClosed(1, 3)
@@ -154,7 +164,7 @@ class HostLinkEfficiencyTest {
                     .findFirst()
                     .orElseThrow();
             prefer(cluster, group -> cluster.others(slow).get(0), 5);
-            new OpenLoopClient(cluster, cluster::leader, COMMAND_BYTES, 1_000);
+            new OpenLoopClient(cluster, cluster::leader, commandBytes, perSecond);
             cluster.roundTrip(slow, trial.draw("rttMillis", 180, 220) * MILLI);
             cluster.limitLinks(slow, BYTES_PER_SECOND, 20 * MILLI);
             cluster.pass(20 * SECOND);
@@ -163,7 +173,8 @@ class HostLinkEfficiencyTest {
 
             trial.atMost("catalogs led by the distant host", cluster.leadsCatalog(slow) ? 1 : 0, 0);
             trial.atMost("later pause in ms", cluster.calls().longestPauseMillis(settled, cluster.now()), 100);
-            trial.atLeast("share of successes", cluster.calls().share(Calls.Call::isSuccess), 0.999);
+            Calls calls = cluster.calls().sentIn(0, cluster.now() - SECOND);
+            trial.atLeast("share of successes", calls.share(Calls.Call::isSuccess), 1);
         });
     }
 
