@@ -101,6 +101,11 @@ public interface Environment {
     /** {@return the port on which the process listens; 0 before it listens} */
     int port();
 
+    /** {@return whether the catalog lists a replica of a hosted group; true for a node} Any thread may call this. */
+    default boolean isPlaced(int member) {
+        return true;
+    }
+
     /** {@return whether the member belongs to a group of a host} */
     default boolean isHosted() {
         return false;

@@ -20,6 +20,7 @@ import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.snapshot.TransferJob;
 import dev.multipaxos.runtime.startup.ProtocolNumbers;
 import dev.multipaxos.runtime.startup.RecoveredState;
+import java.util.function.IntPredicate;
 
 /**
  * Wires the replica to the components that carry out its effects, including reads and catch-up, and to the components
@@ -109,6 +110,7 @@ final class ProtocolAssembly {
 
     private static TransferJob transfers(
             GroupContext context, JournalQueue storage, PeerAssembly peers, ApplyAssembly apply) {
+        IntPredicate isReachable = peers.network.links()::isReachable;
         TransferJob transfers = new TransferJob(
                 context.identity(),
                 context.settings(),
@@ -116,7 +118,7 @@ final class ProtocolAssembly {
                 storage.writer(),
                 Math.min(GroupContext.PART_BYTES_MAX, context.payloadBytesMax()),
                 apply.applier::covered,
-                peers.network.links()::isReachable,
+                isReachable.and(context.environment()::isPlaced),
                 context.mailbox(),
                 context.wiring().transferTime());
         if (context.settings().stateMachine() instanceof CheckpointStateMachine<?, ?> machine) {

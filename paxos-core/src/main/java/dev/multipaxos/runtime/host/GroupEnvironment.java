@@ -18,9 +18,11 @@ import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.runtime.store.StoreLifecycle;
+import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +40,7 @@ final class GroupEnvironment implements Environment {
     private final HostLoop loop;
     private final HostAssembly host;
     private final HostedType<?, ?, ?> type;
+    private final Supplier<GroupEntry> entry;
     private final GroupConfig<?, ?> config;
     private final RequestBudget requestBudget;
     private final Runnable written;
@@ -46,6 +49,7 @@ final class GroupEnvironment implements Environment {
     /**
      * Creates the environment.
      *
+     * @param entry supplies the group's current entry in the catalog
      * @param requestBudget the group's share of the host's budget
      * @param written runs on the event loop after records of the group were written
      */
@@ -53,6 +57,7 @@ final class GroupEnvironment implements Environment {
             HostLoop loop,
             HostAssembly host,
             HostedType<?, ?, ?> type,
+            Supplier<GroupEntry> entry,
             GroupConfig<?, ?> config,
             RequestBudget requestBudget,
             Runnable written,
@@ -60,6 +65,7 @@ final class GroupEnvironment implements Environment {
         this.loop = loop;
         this.host = host;
         this.type = type;
+        this.entry = entry;
         this.config = config;
         this.requestBudget = requestBudget;
         this.written = written;
@@ -107,6 +113,11 @@ final class GroupEnvironment implements Environment {
     @Override
     public PeerLinks links(Timing timing, TurnClock clock) {
         return host.catalogNode().network().links().forGroup(Placement::hostOf, clock);
+    }
+
+    @Override
+    public boolean isPlaced(int member) {
+        return entry.get().placements().stream().anyMatch(placement -> placement.member() == member);
     }
 
     @Override

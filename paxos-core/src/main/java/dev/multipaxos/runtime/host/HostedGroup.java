@@ -314,7 +314,14 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
                                         machine,
                                         part,
                                         config -> new GroupEnvironment(
-                                                loop, host, type, config, room, this::onWritten, storeLifecycle)));
+                                                loop,
+                                                host,
+                                                type,
+                                                this::entry,
+                                                config,
+                                                room,
+                                                this::onWritten,
+                                                storeLifecycle)));
                         OperatorRequests.registerHandlers(made.node().assembly().admin());
                         part.opened(this);
                         host.mailbox().add(ignored -> run(made, part));

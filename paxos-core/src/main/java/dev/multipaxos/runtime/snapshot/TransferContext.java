@@ -14,7 +14,7 @@ interface TransferContext {
     /** Sends a snapshot chunk. Returns false if the transport rejected it, in which case the caller retries shortly. */
     boolean sendBulk(int to, ControlMessage.SnapshotChunk chunk);
 
-    /** {@return whether a member is connected and responds to link probes} */
+    /** {@return whether a member still exists, and its process responds to link probes} */
     boolean isReachable(int member);
 
     /**

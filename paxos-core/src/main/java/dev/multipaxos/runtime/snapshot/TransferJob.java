@@ -141,7 +141,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
      * @param storage provides the durable journal position
      * @param partBytesMax the maximum chunk size
      * @param covered supplies a slot; a snapshot is useful to this node only if it ends after that slot
-     * @param isReachable whether a member is connected and responds to link probes
+     * @param isReachable whether a member still exists, and its process responds to link probes
      */
     public TransferJob(
             NodeIdentity identity,

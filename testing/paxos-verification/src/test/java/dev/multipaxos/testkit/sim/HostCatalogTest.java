@@ -9,6 +9,7 @@ import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.catalog.CatalogMachine;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.HostEntry;
+import dev.multipaxos.wire.peer.ControlMessage;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -209,6 +211,33 @@ class HostCatalogTest {
         world.host(3).start();
         world.await(
                 "the new group opens", world.elections(3), () -> world.host(3).open("b") != null);
+    }
+
+    @Test
+    void a_replica_leaves_a_snapshot_provider_from_whose_host_the_group_has_moved() {
+        bootstrapWithGroup(4);
+        world.lead(1, "a");
+        world.host(3).kill();
+        world.write(1, "a", 4);
+        AtomicBoolean isFetching = new AtomicBoolean();
+        world.network.filter = (from, to, frame) -> {
+            Object message = SteppedHosts.isOfGroup(frame) ? SteppedHosts.decoded(frame) : null;
+            if (message instanceof ControlMessage.SnapshotRequest && from == 3 && to == 1) {
+                isFetching.set(true);
+                return false;
+            }
+            return !(message instanceof ControlMessage.SnapshotOffer) || from == 1 || isFetching.get();
+        };
+        world.host(3).start();
+        world.await("host 3 asks host 1 for its snapshot", SteppedHosts.TIMEOUT, isFetching::get);
+
+        world.await(world.host(2).calls().move("a", 1, 4));
+
+        long chosen = world.host(2).replica("a").chosenUpTo();
+        world.await(
+                "host 3 catches up",
+                world.elections(8),
+                () -> world.host(3).replica("a").chosenUpTo() >= chosen);
     }
 
     /** A replica is recreated by moving it to its current host. That move cannot finish while the host is dead. */
