@@ -139,6 +139,11 @@ public final class JournalTrim {
         return snapshotSlot;
     }
 
+    /** {@return the slot up to which the state machine's own store is known to cover the log; 0 if it has none} */
+    long storedSlot() {
+        return stored;
+    }
+
     /** Records how far the log is executed, which tells later how much of the journal follows a slot. */
     void executed(long slot) {
         hold.passed(slot, storage.writer().position());

@@ -16,6 +16,9 @@ public final class Repair {
 
     private static final long PAUSE_NANOS_MAX = 64 * PAUSE_NANOS;
 
+    /** A store that lags gets this many pauses to catch up, which is usually much cheaper than a snapshot of it. */
+    private static final int PAUSES_FOR_STORE = 2;
+
     private final Applier apply;
     private final JournalTrim trim;
     private final long chosenUpTo; // A snapshot must reach this slot in order to cover all lost data.
@@ -28,6 +31,7 @@ public final class Repair {
     private volatile boolean isDamaged; // Whether this run has found a loss that no snapshot has replaced yet.
     private boolean running; // Whether the snapshot in progress is a repair.
     private long repairedSlot = -1; // The last executed slot when the last repair began; -1 if that repair failed.
+    private long affectedUpTo; // The lost data holds no slot after this one.
     private long retryNanos; // After a failure, the time of the next attempt.
     private int failures; // The number of consecutive failed attempts.
 
@@ -40,6 +44,7 @@ public final class Repair {
         boolean snapshotLost =
                 initialSnapshotState.snapshot().slot() < initialSnapshotState.trimmedUpTo() && !apply.isDurable();
         this.due = initialSnapshotState.isDamaged() || snapshotLost;
+        this.affectedUpTo = due ? Math.max(chosenUpTo, damagedSlot) : 0;
     }
 
     /** {@return whether data is lost and no snapshot has been started to replace it} */
@@ -134,6 +139,16 @@ public final class Repair {
         return slot >= repairedSlot;
     }
 
+    /** {@return whether the attempt in progress is a repair, and a store of this durable slot is not enough for it} */
+    boolean needsMoreThan(long storedSlot) {
+        return running && storedSlot < Math.min(affectedUpTo, repairedSlot);
+    }
+
+    /** {@return whether a store that lags gets another pause to catch up} */
+    boolean mayAwaitStore() {
+        return failures < PAUSES_FOR_STORE;
+    }
+
     /** Records that the snapshot in progress has succeeded, or was not needed. */
     void succeeded() {
         if (running || !due) {
@@ -185,6 +200,7 @@ public final class Repair {
 
     /** Makes the repair last until a snapshot covers this slot, in which the journal may have lost a vote. */
     public void onVotesLost(long upTo) {
+        affectedUpTo = Math.max(affectedUpTo, upTo);
         if (upTo > Math.max(0, repairedSlot)) {
             lostVotesUpTo = upTo;
             isDamaged = true;
@@ -192,13 +208,14 @@ public final class Repair {
     }
 
     /**
-     * Handles the loss of a snapshot. The node needs that snapshot if it covers the trimmed log and the state machine
-     * has no store of its own.
+     * Handles the loss of a snapshot. The node needs that snapshot if it covers the trimmed log, unless the state
+     * machine's own store is known to cover that too.
      *
      * @return whether the snapshot was needed
      */
     boolean onSnapshotDamaged(long slot) {
-        boolean needed = slot >= trim.snapshotSlot() && !apply.isDurable();
+        boolean needed = slot >= trim.snapshotSlot() && slot > trim.storedSlot();
+        affectedUpTo = Math.max(affectedUpTo, slot);
         due |= needed;
         isDamaged |= needed;
         return needed;

@@ -495,6 +495,10 @@ public final class Snapshots implements Deadlines.Task {
         if (storePoller.onStored(slot, apply.executedUpTo(), startPosition, isUrgent, deadlines.nowNanos())) {
             trim.stored(slot);
         }
+        if (repair.needsMoreThan(slot)) {
+            repairWithoutStore();
+            return;
+        }
         TransferJob.Copied unneeded = copied;
         if (unneeded == null || unneeded.slot() > slot) {
             succeeded();
@@ -504,6 +508,17 @@ public final class Snapshots implements Deadlines.Task {
         trim.discarded(unneeded.slot());
         snapshotVerification.deleted(unneeded.slot());
         unneeded.delete().run(); // No snapshot begins until then, because it could have the same slot.
+    }
+
+    /** Retries a repair for which the store lags, and finally writes a snapshot: an idle store may never catch up. */
+    private void repairWithoutStore() {
+        if (repair.mayAwaitStore()) {
+            repair.failed(isAutomatic, deadlines.nowNanos());
+            end();
+        } else {
+            wanted = true;
+            begin();
+        }
     }
 
     /**

@@ -4,53 +4,18 @@ import static dev.multipaxos.runtime.snapshot.SnapshottingNode.NEW;
 import static dev.multipaxos.runtime.snapshot.SnapshottingNode.RETENTION;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.Retention;
-import dev.multipaxos.Snapshot;
-import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.runtime.metadata.CursorLag;
 import dev.multipaxos.spi.DiskSpace;
-import java.io.InputStream;
 import java.util.List;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /** Tests that each obstacle to trimming is named, and that trimming resumes. A trim is overdue after 3,000 bytes. */
 class OverdueTrimTest {
     private static final Retention NO_TRIAL = RETENTION.withUnverifiedSnapshotLogBytes(0);
     private static final DiskSpace LOW = new DiskSpace(DiskSpace.Level.LOW, 1);
-
-    private static final class Store implements DurableStateMachine<Bytes, Bytes> {
-        long durable;
-
-        @Override
-        public long open(Consumer<Entry> found) {
-            return 0;
-        }
-
-        @Override
-        public Bytes apply(Context at, Bytes command) {
-            return command;
-        }
-
-        @Override
-        public void executed(long slot, List<Entry> changed) {}
-
-        @Override
-        public long durableSlot() {
-            return durable;
-        }
-
-        @Override
-        public Snapshot snapshot() {
-            return out -> {};
-        }
-
-        @Override
-        public void install(long slot, List<Entry> all, InputStream in) {}
-    }
 
     private final SnapshotsInMemory store = new SnapshotsInMemory();
 
@@ -167,7 +132,7 @@ class OverdueTrimTest {
 
     @Test
     void a_store_is_named_when_it_is_found_to_be_overdue_and_then_polled() throws Exception {
-        Store machine = new Store();
+        LaggingStore machine = new LaggingStore();
         SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW, new JournalMetadata(), machine);
         node.executeUpTo(5);
         node.grow(1_000);
@@ -181,7 +146,7 @@ class OverdueTrimTest {
 
     @Test
     void a_store_that_does_not_flush_is_named_and_polled_on_a_low_disk() throws Exception {
-        Store machine = new Store();
+        LaggingStore machine = new LaggingStore();
         SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW, new JournalMetadata(), machine);
         node.executeUpTo(5);
         node.grow(1_000);

@@ -165,7 +165,9 @@ class DiskCorruptionTest {
         OwnStoreTest.DurableCounter machine =
                 new OwnStoreTest.DurableCounter(new OwnStoreTest.Committed(0, 0, Map.of()));
         PaxosNode<Long, Long> node = start(single, 1, machine);
-        propose(node, 40);
+        while (machine.durableSlot() < 40) { // Ends when the store does not lag.
+            propose(node, 1);
+        }
         long stored = machine.durableSlot();
         assertThat(disks[1].held(stored)).isEqualTo(stored);
 
@@ -174,6 +176,26 @@ class DiskCorruptionTest {
         assertThat(taken).isEmpty();
         assertThat(disks[1].disk.trimmedUpTo(1)).isLessThanOrEqualTo(machine.durableSlot());
         propose(node, 1);
+    }
+
+    @Test
+    @Tag("slow")
+    void a_snapshot_replaces_a_corrupt_journal_whose_last_slots_are_not_durable_in_the_store() {
+        OwnStoreTest.DurableCounter machine =
+                new OwnStoreTest.DurableCounter(new OwnStoreTest.Committed(0, 0, Map.of()));
+        PaxosNode<Long, Long> node = start(single, 1, machine);
+        propose(node, 2);
+        assertThat(machine.durableSlot()).isZero();
+
+        disks[1].listener().journalDamaged("somewhere", disks[1].disk.durablePosition());
+        await(() -> !taken.isEmpty() && !node.status().storage().damaged());
+        MemoryStorage left = disks[1].disk;
+        await(() -> left.trimmedUpTo(1) >= 2);
+        disks[1].disk = left.crash();
+        node.close();
+
+        PaxosNode<Long, Long> again = start(single, 1, new OwnStoreTest.DurableCounter(machine.durable));
+        assertThat(again.propose(1L, LONG).join()).isEqualTo(3);
     }
 
     @Test

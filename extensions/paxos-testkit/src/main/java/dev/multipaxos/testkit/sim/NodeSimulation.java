@@ -513,6 +513,9 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
                     // The next transfer may begin before the leader has closed the snapshot of the last one.
                     leakCheck.exempt("storage.snapshot.FileSnapshots.readers");
                 }
+                if (swarm.drew(Fault.UPGRADES)) { // An outdated member remembers that it has refused newer values.
+                    leakCheck.exempt("runtime.group.PeerMessageDispatcher.warned");
+                }
                 if (health.has(NodeHealth.Reason.UNSAFE_ZONES)) {
                     leakCheck.exempt("runtime.monitoring.HealthLog.warnedOf");
                 }
