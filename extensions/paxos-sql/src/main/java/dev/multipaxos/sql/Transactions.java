@@ -58,9 +58,8 @@ final class Transactions {
             return Transactions.<T, E>outcome(certified);
         }
         running.add(Thread.currentThread());
-        try (Session session = sessions.open()) {
-            session.setAutoCommit(false);
-            return runOnLeader(session, transaction);
+        try {
+            return runOnLeader(transaction);
         } catch (SqlFailure e) {
             throw Conversions.exception(e.failure());
         } finally {
@@ -68,28 +67,30 @@ final class Transactions {
         }
     }
 
-    private <T extends @Nullable Object, E extends Exception> T runOnLeader(
-            Session session, SqlTransaction<T, E> transaction) throws E {
+    /** Each attempt has its own session, so that it inherits no pragma, last_insert_rowid() or changes(). */
+    private <T extends @Nullable Object, E extends Exception> T runOnLeader(SqlTransaction<T, E> transaction) throws E {
         for (int attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
-            session.resetPragmas();
-            TransactionSql sql =
-                    new TransactionSql(session::executeInTransaction, table -> checkExists(session, table));
-            T result;
-            try {
-                result = sql.run(transaction);
-            } catch (Exception e) {
-                // The function may have thrown because it read data that was not committed yet. Rethrow the exception
-                // only once all the data that it read is committed, and otherwise run the function again.
-                if (confirmsReads(session, e) && !sql.hasConflict()) {
-                    throw e;
+            try (Session session = sessions.open()) {
+                session.setAutoCommit(false);
+                TransactionSql sql =
+                        new TransactionSql(session::executeInTransaction, table -> checkExists(session, table));
+                T result;
+                try {
+                    result = sql.run(transaction);
+                } catch (Exception e) {
+                    // The function may have thrown because it read data that was not committed yet. Rethrow the
+                    // exception only once all the data that it read is committed, and otherwise run the function again.
+                    if (confirmsReads(session, e) && !sql.hasConflict()) {
+                        throw e;
+                    }
+                    conflicts.increment();
+                    continue;
+                }
+                if (ends(session::commit)) {
+                    return result;
                 }
                 conflicts.increment();
-                continue;
             }
-            if (ends(session::commit)) {
-                return result;
-            }
-            conflicts.increment();
         }
         throw new SqlException.Conflict("the transaction lost the leader " + ATTEMPTS_MAX
                 + " times. Nothing has taken effect. Try again when the leadership is stable");

@@ -11,8 +11,11 @@ import dev.multipaxos.testkit.LocalNetwork;
 import dev.multipaxos.testkit.MemoryStorage;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -68,6 +71,34 @@ class LeaderChangeTest {
             });
             assertThat(caller.conflicts()).isEqualTo(1);
             assertThat(sum(caller)).isEqualTo(101);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void a_function_that_runs_again_sees_nothing_of_its_first_run() {
+        try (Trio trio = Trio.withStableLeader(directory)) {
+            int leader = leader(trio);
+            SqlDatabase caller = trio.member(leader % 3 + 1);
+            List<List<Long>> seen = new ArrayList<>();
+            caller.transact(sql -> {
+                seen.add(Stream.of(
+                                "SELECT last_insert_rowid()",
+                                "SELECT changes()",
+                                "PRAGMA recursive_triggers",
+                                "PRAGMA query_only")
+                        .map(sql::queryLong)
+                        .toList());
+                sql.update("INSERT INTO t VALUES(?)", sql.queryLong("SELECT count(*) FROM t"));
+                sql.update("PRAGMA recursive_triggers = ON");
+                sql.update("PRAGMA query_only = ON");
+                if (seen.size() == 1) {
+                    trio.stop(leader);
+                    trio.member((leader + 1) % 3 + 1).transact(first -> first.update("INSERT INTO t VALUES(100)"));
+                }
+                return true;
+            });
+            assertThat(seen).hasSize(2).containsOnly(List.of(0L, 0L, 0L, 0L));
         }
     }
 

@@ -151,12 +151,6 @@ public final class Session implements AutoCloseable {
         pragmas.lockTimeoutMillis = timeout.toMillis();
     }
 
-    /** Restores the defaults of the pragmas query_only and busy_timeout. */
-    public void resetPragmas() {
-        pragmas.queryOnly = false;
-        pragmas.lockTimeoutMillis = 0;
-    }
-
     /** Sets whether foreign keys are enforced in the transactions that begin from now on. The default is true. */
     public void setForeignKeys(boolean on) {
         settings = settings.toBuilder().setForeignKeysOff(!on).build();
