@@ -3,14 +3,17 @@ package dev.multipaxos.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.multipaxos.sql.leader.Timeouts;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Result;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.session.Session;
+import dev.multipaxos.sql.store.CrashPoints;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -21,6 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -92,6 +96,35 @@ class StaleStateTest {
                     .addStatements(statement("INSERT INTO t VALUES(1)"))
                     .build();
             assertThat(member.endpoint().open(1).write(insert).getStatus()).isEqualTo(Response.Status.LOST);
+        }
+    }
+
+    /** The function runs again on a deposed leader, and only there. */
+    @ParameterizedTest
+    @CsvSource({"true, 2", "false, 1"})
+    void the_exception_of_a_function_that_lost_the_lock_while_idle_rests_on_current_rows(
+            boolean isDeposed, int runs, @TempDir Path directory) throws IOException {
+        Timeouts impatient =
+                new Timeouts(Timeouts.DEFAULTS.lock(), Duration.ofMillis(1), Timeouts.DEFAULTS.statement());
+        try (LocalMember member = new LocalMember(directory, log, CrashPoints.NONE, impatient)) {
+            member.catchUp();
+            member.update("CREATE TABLE u(n)");
+            successor.catchUp();
+            (isDeposed ? successor : member).update("UPDATE t SET n = 2");
+            member.makeReadsCatchUp();
+
+            List<Long> seen = new ArrayList<>();
+            assertThatThrownBy(() -> member.transact(sql -> {
+                        long n = sql.queryLong("UPDATE t SET n = n RETURNING n");
+                        seen.add(n);
+                        try (Session other = member.sessions().open()) {
+                            other.setAutoCommit(false);
+                            run(other, "INSERT INTO u VALUES(1)"); // Waits until the function has lost the lock.
+                        }
+                        throw new IOException("read " + n);
+                    }))
+                    .hasMessage("read 2");
+            assertThat(seen).hasSize(runs);
         }
     }
 

@@ -288,9 +288,18 @@ final class BatchBuilder {
         } else if (!timedOut || (isAwaited && snapshots.awaitsSnapshot(transaction))) {
             return false;
         }
-        // LOST lets the caller replay the transaction later, and continue if the results are still the same.
-        boolean mayReplay = !current.runner().recorded().hasWritten() || transaction.commitFailed;
-        abort(transaction, mayReplay ? Step.LOST : idle(limit, isAwaited));
+        if (!current.runner().recorded().hasWritten() || transaction.commitFailed) {
+            abort(transaction, Step.LOST); // The caller replays it, and continues if the results are still the same.
+            return true;
+        }
+        // IDLE ends the transaction without a replay, so it also confirms what the transaction has read.
+        if (transaction.readCurrentRows == null) {
+            transaction.readCurrentRows = isCurrent();
+        }
+        if (!transaction.readCurrentRows.isDone()) {
+            return false;
+        }
+        abort(transaction, transaction.readCurrentRows.join() ? idle(limit, isAwaited) : Step.LOST);
         return true;
     }
 
@@ -452,9 +461,12 @@ final class BatchBuilder {
      * outdated rows.
      */
     private void respondIfCurrent(Step step, Response failure) {
-        CompletableFuture<?> unused = isLastBatch
-                .apply(Objects.requireNonNull(batch).base)
-                .whenComplete((isLast, error) -> step.respond(error == null && isLast ? failure : Step.LOST));
+        CompletableFuture<?> unused = isCurrent().thenAccept(current -> step.respond(current ? failure : Step.LOST));
+    }
+
+    /** {@return whether the open batch is known to build on the latest chosen batch} The future never fails. */
+    private CompletableFuture<Boolean> isCurrent() {
+        return isLastBatch.apply(Objects.requireNonNull(batch).base).exceptionally(failure -> false);
     }
 
     /**

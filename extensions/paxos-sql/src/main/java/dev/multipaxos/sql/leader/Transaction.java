@@ -5,6 +5,7 @@ import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.session.History;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.text.ParsedStatement;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** A transaction that waits for the write lock or holds it. Guarded by the mutex of the {@link Sequencer}. */
@@ -48,6 +49,10 @@ final class Transaction {
      * queue for the lock, and its wait does not time out.
      */
     boolean wasSuspended;
+
+    /** Whether the rows that the transaction has read were current; null until it has been idle for too long. */
+    @Nullable
+    CompletableFuture<Boolean> readCurrentRows;
 
     /** The step that has not been responded to; null while the caller is idle. */
     @Nullable

@@ -561,9 +561,7 @@ public final class Session implements AutoCloseable {
             try {
                 ending.onLeader.step(List.of(), Write.End.ROLLBACK);
             } catch (SqlFailure e) {
-                // Ignore an idle timeout. If the transaction had started on top of unreplicated changes, the leader
-                // would have suspended it long before that timeout. It has therefore read only committed state, which
-                // needs no confirmation.
+                // The leader reports an idle timeout only once it has confirmed the transaction's reads.
                 if (e.kind() != Failure.Kind.IDLE) {
                     throw e;
                 }
