@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 final class Transactions {
     private static final int ATTEMPTS_MAX = 50;
 
+    private record Committed<T extends @Nullable Object>(T result) {}
+
     private final PaxosNode<Request, Reply> node;
     private final SqlStateMachine machine;
     private final Sessions sessions;
@@ -71,29 +73,34 @@ final class Transactions {
     private <T extends @Nullable Object, E extends Exception> T runOnLeader(SqlTransaction<T, E> transaction) throws E {
         for (int attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
             try (Session session = sessions.open()) {
-                session.setAutoCommit(false);
-                TransactionSql sql =
-                        new TransactionSql(session::executeInTransaction, table -> checkExists(session, table));
-                T result;
-                try {
-                    result = sql.run(transaction);
-                } catch (Exception e) {
-                    // The function may have thrown because it read data that was not committed yet. Rethrow the
-                    // exception only once all the data that it read is committed, and otherwise run the function again.
-                    if (confirmsReads(session, e) && !sql.hasConflict()) {
-                        throw e;
-                    }
-                    conflicts.increment();
-                    continue;
+                Committed<T> committed = attempt(session, transaction);
+                if (committed != null) {
+                    return committed.result();
                 }
-                if (ends(session::commit)) {
-                    return result;
-                }
-                conflicts.increment();
             }
+            conflicts.increment();
         }
         throw new SqlException.Conflict("the transaction lost the leader " + ATTEMPTS_MAX
                 + " times. Nothing has taken effect. Try again when the leadership is stable");
+    }
+
+    /** Runs the function once, and returns null if it must run again because of a conflict. */
+    private static <T extends @Nullable Object, E extends Exception> @Nullable Committed<T> attempt(
+            Session session, SqlTransaction<T, E> transaction) throws E {
+        session.setAutoCommit(false);
+        TransactionSql sql = new TransactionSql(session::executeInTransaction, table -> checkExists(session, table));
+        T result;
+        try {
+            result = sql.run(transaction);
+        } catch (Exception e) {
+            // The function may have thrown because it read data that was not committed yet. Rethrow the exception only
+            // once all the data that it read is committed, and otherwise run the function again.
+            if (confirmsReads(session, e) && !sql.hasConflict()) {
+                throw e;
+            }
+            return null;
+        }
+        return ends(session::commit) ? new Committed<T>(result) : null;
     }
 
     private static boolean confirmsReads(Session session, Exception thrown) {

@@ -5,18 +5,14 @@ import static dev.multipaxos.runtime.snapshot.SnapshottingNode.RETENTION;
 import static dev.multipaxos.runtime.snapshot.SnapshottingNode.restored;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Snapshot;
-import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.runtime.snapshot.SnapshottingNode.Stateless;
 import dev.multipaxos.runtime.snapshot.SnapshottingNode.Trim;
-import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -267,28 +263,15 @@ class OwnSnapshotsTest {
         assertThat(node.loop.deadlines().isPolling()).isFalse();
     }
 
-    /** A durable state machine whose store is durable up to slot 3. */
-    private static final class Stored extends Stateless implements DurableStateMachine<Bytes, Bytes> {
-        @Override
-        public long open(Consumer<Entry> entries) {
-            return 0;
-        }
-
-        @Override
-        public void executed(long slot, List<Entry> changed) {}
-
-        @Override
-        public long durableSlot() {
-            return 3;
-        }
-
-        @Override
-        public void install(long slot, List<Entry> entries, InputStream in) {}
+    private static LaggingStore storedUpTo(long slot) {
+        LaggingStore machine = new LaggingStore();
+        machine.durable = slot;
+        return machine;
     }
 
     @Test
     void a_durable_state_machine_writes_a_snapshot_only_on_request() throws Exception {
-        SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW, new JournalMetadata(), new Stored());
+        SnapshottingNode node = new SnapshottingNode(store, NO_TRIAL, NEW, new JournalMetadata(), storedUpTo(3));
         node.executeUpTo(5);
         node.grow(1_000);
         assertThat(node.taken).isEmpty();
@@ -310,7 +293,7 @@ class OwnSnapshotsTest {
      */
     @Test
     void earlier_trims_do_not_shorten_the_verification_period_of_a_snapshot() throws Exception {
-        SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW, new JournalMetadata(), new Stored());
+        SnapshottingNode node = new SnapshottingNode(store, RETENTION, NEW, new JournalMetadata(), storedUpTo(3));
         node.executeUpTo(5);
         for (int i = 0; i < 10; i++) {
             node.grow(1_000);
