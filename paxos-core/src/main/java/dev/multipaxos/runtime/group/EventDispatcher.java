@@ -232,7 +232,8 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
 
     @Override
     public void onFramesLost(int node, boolean wasSilent) {
-        parts.network().links().onFramesLost(node);
+        parts.network().onFramesLost(node);
+        leadership.onConnected(node);
         SlowdownDetector slowdowns = parts.slowdowns();
         if (wasSilent && slowdowns != null) {
             slowdowns.onSilentConnection(node);

@@ -183,6 +183,7 @@ final class HostTransport extends ForwardingTransport {
         @Override
         public void onFramesLost(int host, boolean wasSilent) {
             catalog.onFramesLost(host, wasSilent);
+            mailbox.add(loop -> loop.peers().onFramesLost(host));
         }
 
         @Override

@@ -26,6 +26,7 @@ final class Peer {
     private long echoed; // The number of the last heartbeat that the peer acknowledged.
     private boolean isConnected;
     private long steadyTicks;
+    private long lossEpoch; // The Peers.epoch in which frames to the peer were last lost.
 
     Peer(int id) {
         this.id = id;
@@ -44,11 +45,11 @@ final class Peer {
         return lastStatus;
     }
 
-    /** {@return whether heartbeats currently arrive in both directions} */
     boolean timesOutWithin(int ticks) {
         return ticksUntilTimeout > 0 && ticksUntilTimeout <= ticks;
     }
 
+    /** {@return whether heartbeats currently arrive in both directions} */
     boolean isReachable() {
         return isConnected && ticksUntilTimeout > 0 && acknowledgesThisHost;
     }
@@ -65,6 +66,15 @@ final class Peer {
     void connected(boolean now) {
         isConnected = now;
         acknowledgesThisHost &= now;
+    }
+
+    void onFramesLost(long epoch) {
+        lossEpoch = epoch;
+    }
+
+    /** {@return whether frames to the peer were lost after an {@linkplain Peers#epoch epoch} began} */
+    boolean hasLostFramesSince(long epoch) {
+        return lossEpoch > epoch;
     }
 
     /** {@return for how many ticks the peer has been reachable} */

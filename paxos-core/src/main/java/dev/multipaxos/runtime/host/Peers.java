@@ -90,6 +90,11 @@ final class Peers {
         updateReachable(get(id));
     }
 
+    /** Makes the groups resend the pending commands and reads that went to a host. */
+    void onFramesLost(int id) {
+        get(id).onFramesLost(++epoch);
+    }
+
     void onHeartbeat(int from, HostHeartbeat hostHeartbeat, Consumer<Claim> changed) {
         HostHeartbeat.Sender sender = hostHeartbeat.sender();
         Envelope envelope = new Envelope(

@@ -38,6 +38,7 @@ final class Quiescence {
     private final Replica replica;
     private GroupEntry entry;
     private long metEpoch = -1;
+    private long metPeersEpoch; // the part of metEpoch that counts the changes of the peers
     private boolean isOrphaned = true; // Whether there is no leader to wait for.
     private @Nullable Claim claimed;
 
@@ -86,10 +87,13 @@ final class Quiescence {
                 if (isReachable(other.member()) && !node.network().isConnected(other.member())) {
                     node.divergenceDetector().onConnected(other.member());
                     node.leadership().onConnected(other.member());
+                } else if (peers.get(other.host()).hasLostFramesSince(metPeersEpoch)) {
+                    node.leadership().onConnected(other.member());
                 }
                 node.network().gate().reachable(other.member(), isReachable(other.member()));
             }
         }
+        metPeersEpoch = peers.epoch();
         if (replica.leader() != 0 && !isReachable(replica.leader())) {
             node.driver().handle(new Input.LeaderLost(false));
         }

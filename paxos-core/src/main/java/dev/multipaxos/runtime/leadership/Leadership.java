@@ -190,8 +190,9 @@ public final class Leadership implements PendingProposals.Target {
     }
 
     /**
-     * Resends the pending commands and reads if the connection to the leader is new, because the transport drops frames
-     * while there is no connection. The leader sends on another connection, so this node may have known it all along.
+     * Resends the pending commands and reads if a connection to the leader is new or has lost frames. The transport
+     * drops frames while there is no connection. The leader sends on another connection, so this node may have known it
+     * all along.
      */
     public void onConnected(int node) {
         if (node == leader) {

@@ -159,7 +159,7 @@ public final class PeerLinks {
         link(peer).onDisconnected();
     }
 
-    /** Records the transport's report that frames were lost with an additional connection. */
+    /** Records the transport's report that frames were lost with a connection. */
     public void onFramesLost(int peer) {
         link(peer).onInterrupted(clock.nowNanos());
     }

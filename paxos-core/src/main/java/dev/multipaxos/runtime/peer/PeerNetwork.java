@@ -58,9 +58,18 @@ public final class PeerNetwork {
 
     /** Starts to measure the link to a peer that has connected, and sends the known addresses to that peer. */
     public void onConnected(int node) {
-        FeatureLevels levels = handshake.levels(node);
-        links().onConnected(node, levels.covers(FeatureLevels.FLOW), outbox);
-        if (levels.covers(FeatureLevels.MEMBERS)) {
+        links().onConnected(node, handshake.levels(node).covers(FeatureLevels.FLOW), outbox);
+        sendAddresses(node);
+    }
+
+    /** Handles the transport's report that frames to a connected node were lost. */
+    public void onFramesLost(int node) {
+        links().onFramesLost(node);
+        sendAddresses(node);
+    }
+
+    private void sendAddresses(int node) {
+        if (handshake.levels(node).covers(FeatureLevels.MEMBERS)) {
             outbox.send(node, new ControlMessage.Addresses(addresses.contacts()));
         }
     }
