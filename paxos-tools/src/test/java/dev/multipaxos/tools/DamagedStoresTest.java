@@ -113,6 +113,7 @@ class DamagedStoresTest {
         write(random.nextInt(4));
         awaitSafeToStop();
 
+        statistics.getAndResetTickerCount(TickerType.COMPACT_WRITE_BYTES);
         for (Path store : stores) {
             damage.applyTo(store);
         }
@@ -133,11 +134,13 @@ class DamagedStoresTest {
             return; // The advice is to stop none, and the running members have shown all rows.
         }
 
+        Map<Integer, Long> executed = new TreeMap<>();
+        victims.forEach(id -> executed.put(id, member(id).executed().getAsLong()));
         stopAll();
         if (damage == StoreDamage.FILES_MOVED_AND_BACK_AFTER_THE_STOP) {
             moveBack(stores);
         } else if (!isWhole) {
-            followAdvice(kind, victims, stores);
+            followAdvice(kind, victims, executed);
         }
         ALL.forEach(id -> start(kind, id));
         awaitSafeToStop();
@@ -186,29 +189,44 @@ class DamagedStoresTest {
         assertRows();
     }
 
-    /** Starts the damaged members without the others, so that none of them can fetch the rows. */
-    private void followAdvice(Kind kind, List<Integer> victims, List<Path> stores) throws IOException {
-        List<String> refusals = new ArrayList<>();
+    /**
+     * Starts the damaged members without the others, so that none of them can fetch the rows. A member need not refuse
+     * if a compaction has met the damage and has written its lost tables again, so that it still has all its slots.
+     */
+    private void followAdvice(Kind kind, List<Integer> victims, Map<Integer, Long> executed) throws IOException {
+        boolean hasCompacted = statistics.getTickerCount(TickerType.COMPACT_WRITE_BYTES) > 0;
+        Map<Path, String> refusals = new TreeMap<>();
         for (int id : victims) {
+            Path store = StoreMember.store(kind, home(id));
+            long slots = Objects.requireNonNull(executed.get(id));
             try {
                 start(kind, id);
                 Await.until(
                         "member " + id + " refuses to serve",
-                        () -> Stream.of(Reason.REBUILDING, Reason.GROUPS_REBUILDING, Reason.GROUPS_STOPPED)
-                                .anyMatch(health(id)::has));
-                refusals.add(health(id).problems().toString());
+                        () -> refusesToServe(id)
+                                || (hasCompacted && member(id).executed().getAsLong() >= slots));
+                if (refusesToServe(id)) {
+                    refusals.put(store, health(id).problems().toString());
+                }
             } catch (PaxosException | UncheckedIOException e) {
-                refusals.add(String.valueOf(e.getMessage()));
+                refusals.put(store, String.valueOf(e.getMessage()));
             }
         }
         stopAll();
-        if (victims.equals(ALL)) {
-            assertThat(refusals).allSatisfy(refusal -> assertThat(refusal).containsPattern("put .+ back"));
-            moveBack(stores);
-        } else if (!refusals.get(0).contains("Start the")) {
-            assertThat(refusals.get(0)).containsPattern("move .+ away");
-            Files.move(stores.get(0), directory.resolve("damaged"));
+        for (Map.Entry<Path, String> refusal : refusals.entrySet()) {
+            if (victims.equals(ALL)) {
+                assertThat(refusal.getValue()).containsPattern("put .+ back");
+                StoreDamage.moveBack(refusal.getKey());
+            } else if (!refusal.getValue().contains("Start the")) {
+                assertThat(refusal.getValue()).containsPattern("move .+ away");
+                Files.move(refusal.getKey(), directory.resolve("damaged"));
+            }
         }
+    }
+
+    private boolean refusesToServe(int id) {
+        return Stream.of(Reason.REBUILDING, Reason.GROUPS_REBUILDING, Reason.GROUPS_STOPPED)
+                .anyMatch(health(id)::has);
     }
 
     private void assertUnsafe(List<Integer> victims, StopSafety safety) {

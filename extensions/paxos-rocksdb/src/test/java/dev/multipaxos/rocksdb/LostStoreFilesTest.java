@@ -22,7 +22,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 import org.rocksdb.CompactionStyle;
+import org.rocksdb.RocksDBException;
 
 /** Deletes, moves and replaces the files of a store. */
 @Timeout(120)
@@ -186,6 +189,38 @@ class LostStoreFilesTest {
         filled(store(), 1).close();
         copy(earlier, database());
         assertStored(store());
+    }
+
+    /** At its close, RocksDB finds that its manifest is too short, and writes a new one that names the live tables. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_store_that_an_earlier_copy_has_replaced_opens_only_if_its_tables_were_written_again(boolean compacts)
+            throws IOException, RocksDBException {
+        Path earlier = directory.resolve("earlier");
+        RocksStore store = store().withFamilyOptions((family, options) -> options.setDisableAutoCompactions(true));
+        filled(store, 1).close();
+        try (Database open = Database.open(store, database(), Database.Mode.EXISTING)) {
+            copy(database(), earlier);
+            for (int key = 0; key < 2; key++) {
+                open.db().put(open.writeOptions(), new byte[] {0}, new byte[] {(byte) key});
+                open.flush();
+            }
+            Files.move(database(), directory.resolve("away"));
+            Files.move(earlier, database());
+            if (compacts) {
+                try (CompactRangeOptions all = new CompactRangeOptions()) {
+                    all.setBottommostLevelCompaction(BottommostLevelCompaction.kForce);
+                    open.db().compactRange(open.family("default"), null, null, all);
+                }
+            }
+        }
+        if (compacts) {
+            try (Database open = Database.open(store, database(), Database.Mode.EXISTING)) {
+                assertThat(open.db().get(new byte[] {0})).containsExactly(1);
+            }
+        } else {
+            assertThatThrownBy(() -> filled(store, 0)).hasMessageContaining("is corrupt");
+        }
     }
 
     @ParameterizedTest
