@@ -89,6 +89,11 @@ final class DurableFacts {
         appended.add(record);
     }
 
+    /** Notes that the last append has synced the records before it, which end at this journal position. */
+    void appendedAt(long synced) {
+        durableAt.put(synced, appended.size() - 1);
+    }
+
     /**
      * Called before the node writes a record of having installed the snapshot of this slot. The snapshot must be on
      * disk now, unless the journal already records such an installation. The check cannot wait for the record's fsync,

@@ -117,7 +117,11 @@ final class ObservedStorage extends ForwardingStorage {
         facts.append(new JournalMatch.Appended(
                 // Record the append first, because a failed append may still take effect.
                 kind, slotFrom, slotTo, Bytes.wrap(bytes)));
+        long before = durablePosition();
         super.append(group, kind, slotFrom, slotTo, promisedRound, promisedNode, head, body);
+        if (durablePosition() != before) { // The batch or the segment was full.
+            facts.appendedAt(durablePosition());
+        }
     }
 
     @Override
