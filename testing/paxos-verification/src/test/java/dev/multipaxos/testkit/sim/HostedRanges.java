@@ -57,7 +57,7 @@ final class HostedRanges implements World {
      */
     private static final Policy POLICY = new Policy(8 << 10, Long.MAX_VALUE, Duration.ofDays(1), Duration.ofSeconds(2));
 
-    private final SteppedHosts world;
+    final SteppedHosts world;
     private final SplittableRandom random;
     private final long boundMicros;
     private final RangeHistoryChecker rangeHistoryChecker;
@@ -67,7 +67,7 @@ final class HostedRanges implements World {
     private final Set<HostRuntime> kept = new HashSet<>(); // The host runtimes that already run range maintenance.
     private boolean isOver;
 
-    private HostedRanges(long seed) {
+    HostedRanges(long seed) {
         world = new SteppedHosts(seed);
         random = world.random;
         boundMicros = random.nextInt(3) == 0 ? 5_000 : 0;
@@ -94,15 +94,20 @@ final class HostedRanges implements World {
         return ranges.rangeHistoryChecker;
     }
 
-    private void run() {
-        HostSwarm swarm = HostSwarm.draw(random, config);
-        world.follow(swarm);
-        world.bootstrap(swarm.hosts());
+    /** Starts the hosts, and waits until the directory has a leader. */
+    void start(int hosts) {
+        world.bootstrap(hosts);
         startMaintenance();
         await(
                 "the directory has a leader",
                 SteppedHosts.TIMEOUT,
                 () -> world.leader(GroupNames.of(GroupNames.DIRECTORY)) != 0);
+    }
+
+    private void run() {
+        HostSwarm swarm = HostSwarm.draw(random, config);
+        world.follow(swarm);
+        start(swarm.hosts());
         RangeScenario rangeScenario = new RangeScenario(this, rangeHistoryChecker, boundMicros, 100_000_000, DEADLINE);
         Futures.logFailure(propose(GroupNames.DIRECTORY, RangeScenario.border(3, true)));
         for (int clients = 0; clients < 3; clients++) {
@@ -247,10 +252,10 @@ final class HostedRanges implements World {
         CompletableFuture<Response> answer = new CompletableFuture<>();
         later(DEADLINE.plusSeconds(1).toNanos(), () -> answer.completeExceptionally(silence));
         later(random.nextLong(1_000_000), () -> {
+            int leader = wantsLeader ? world.leader(name) : 0;
             List<SteppedHost> own = world.up().stream()
-                    .filter(host -> wantsLeader
-                            ? host.id == world.leader(name)
-                            : host.calls().find(type(host, group), name) != null)
+                    .filter(host ->
+                            leader != 0 ? host.id == leader : host.calls().find(type(host, group), name) != null)
                     .toList();
             if (world.up().isEmpty()) {
                 return;

@@ -2,7 +2,13 @@ package dev.multipaxos.testkit.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.ranges.client.Groups;
+import dev.multipaxos.ranges.proto.RangesProto.Nothing;
+import dev.multipaxos.ranges.proto.RangesProto.Request;
+import dev.multipaxos.ranges.wire.GroupNames;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,6 +36,25 @@ class HostedRangesTest {
         } catch (AssertionError | RuntimeException e) {
             throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
         }
+    }
+
+    /** The simulated client must behave like a {@code HostClient}, or a change of leader would fail the final check. */
+    @Test
+    void a_read_for_the_leader_goes_to_a_replica_while_the_group_has_no_leader() {
+        HostedRanges ranges = new HostedRanges(1);
+        ranges.start(7);
+        ranges.world
+                .host(ranges.world.leader(GroupNames.of(GroupNames.DIRECTORY)))
+                .kill();
+
+        Request query =
+                Request.newBuilder().setTransfers(Nothing.getDefaultInstance()).build();
+        CompletableFuture<?> reads = CompletableFuture.allOf(
+                Stream.generate(() -> ranges.read(GroupNames.DIRECTORY, Groups.Reach.LEADER, query))
+                        .limit(20)
+                        .toArray(CompletableFuture<?>[]::new));
+        ranges.await("the reads", SteppedHosts.TIMEOUT, reads::isDone);
+        assertThat(reads).isCompleted();
     }
 
     @Test
