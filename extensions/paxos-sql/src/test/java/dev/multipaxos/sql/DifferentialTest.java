@@ -97,6 +97,39 @@ class DifferentialTest {
         assertThat(seen.get(2).outcomes()).contains("[[1]]");
     }
 
+    /** Both parents match the child, so SQLite counts a violation although the cascade has deleted the child. */
+    @Test
+    void a_delete_that_violates_a_cascading_foreign_key_has_no_effect(@TempDir Path directory) throws SQLException {
+        List<String> statements = List.of(
+                "CREATE TABLE parent(id UNIQUE)",
+                "CREATE TABLE child(id INTEGER REFERENCES parent(id) ON DELETE CASCADE)",
+                "INSERT INTO parent VALUES(1), ('1'), (3)",
+                "INSERT INTO child VALUES(1)",
+                "DELETE FROM parent WHERE +id > 2",
+                "SELECT count(*) FROM parent");
+
+        List<Observation> seen =
+                compare(1, directory, List.of(new TransactionPlan(0, Api.IMMEDIATE, true, false, true, statements)));
+
+        assertThat(seen.get(0).outcomes().get(4)).contains("FOREIGN KEY");
+        assertThat(seen.get(0).outcomes()).contains("[[3]]");
+    }
+
+    @Test
+    void an_update_visits_a_table_without_rowid_in_the_order_of_its_key(@TempDir Path directory) throws SQLException {
+        List<String> statements = List.of(
+                "CREATE TABLE t(id PRIMARY KEY DESC, a, b UNIQUE ON CONFLICT IGNORE, c) WITHOUT ROWID",
+                "CREATE INDEX ascending ON t(id % 7)",
+                "INSERT INTO t(id) VALUES(2), (5)",
+                "UPDATE t SET b = 1",
+                "SELECT id FROM t WHERE b = 1");
+
+        List<Observation> seen =
+                compare(1, directory, List.of(new TransactionPlan(0, Api.IMMEDIATE, true, false, true, statements)));
+
+        assertThat(seen.get(0).outcomes()).contains("[[5]]");
+    }
+
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
     @Tag("extended")

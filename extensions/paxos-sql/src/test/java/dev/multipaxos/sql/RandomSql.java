@@ -10,7 +10,8 @@ import java.util.stream.Stream;
 /**
  * Generates schemas and statements. The tables t0 to t3 all have the columns id, a, b and c, and there are few distinct
  * values, so constraints are often violated. The generator does not track the schema, and a statement may name an
- * object that does not exist. No outcome depends on the clock or on the order in which a query plan visits rows.
+ * object that does not exist. No outcome depends on the clock, or on the order in which a query plan visits rows,
+ * as long as a table without rowid has an UPDATE trigger.
  */
 final class RandomSql {
     private static final int TABLES = 4;

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.sqlite.SQLiteConnection;
 import org.sqlite.SQLiteErrorCode;
+import org.sqlite.SQLiteException;
 
 /** A plain SQLite database in memory, which defines the outcomes and the contents that a cluster must have. */
 final class ReferenceDatabase implements AutoCloseable {
@@ -99,13 +100,43 @@ final class ReferenceDatabase implements AutoCloseable {
     }
 
     private String outcome(String sql) throws SQLException {
-        List<List<Object>> rows = rows(connection, sql);
+        boolean counts = sql.matches("(INSERT|REPLACE|UPDATE|DELETE) .*");
+        List<List<Object>> rows = counts ? write(sql) : rows(connection, sql);
         if (TransactionPlan.returnsRows(sql)) {
             return Outcomes.rows(rows);
         }
-        boolean counts = sql.matches("(INSERT|REPLACE|UPDATE|DELETE) .*");
         return Outcomes.changed(
                 counts ? Long.parseLong(column(connection, "SELECT changes()").get(0)) : 0);
+    }
+
+    /**
+     * Changes rows, without two peculiarities that SQLite has only for tables without triggers. It may update a table
+     * without rowid in the order of any index. And if it expects a cascade to prevent all violations of a foreign key,
+     * it cannot undo a statement that violates one.
+     */
+    private List<List<Object>> write(String sql) throws SQLException {
+        List<String> tables =
+                column(connection, "SELECT name FROM sqlite_schema WHERE type = 'table' AND sql GLOB '*WITHOUT ROWID'");
+        for (String table : tables) {
+            rows(
+                    connection,
+                    "CREATE TEMP TRIGGER order_%1$s BEFORE UPDATE ON %1$s BEGIN SELECT 1; END".formatted(table));
+        }
+        rows(connection, "SAVEPOINT statement");
+        try {
+            return rows(connection, sql);
+        } catch (SQLiteException e) {
+            if (e.getResultCode() == SQLiteErrorCode.SQLITE_CONSTRAINT_FOREIGNKEY) {
+                rows(connection, "ROLLBACK TO statement");
+            }
+            throw e;
+        } finally {
+            if (succeeds("RELEASE statement")) { // Otherwise the statement has rolled the transaction back.
+                for (String table : tables) {
+                    rows(connection, "DROP TRIGGER temp.order_" + table);
+                }
+            }
+        }
     }
 
     private static String error(SQLException error, String sql) {
