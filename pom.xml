@@ -9,7 +9,7 @@
   <version>0.1.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Multipaxos</name>
-  <description>Embeddable Multi-Paxos replication for Java 17 and later</description>
+  <description>Embeddable Multi-Paxos replication for Java 25 and later</description>
   <!-- Public repositories require a project URL. This reserved name (RFC 2606) is a placeholder, which bin/release replaces. -->
   <url>https://multipaxos.invalid/</url>
   <inceptionYear>2026</inceptionYear>
@@ -61,7 +61,7 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-01T00:00:00Z</project.build.outputTimestamp>
     <!-- Failsafe ignores -DskipTests, so skipITs follows it here. -->
@@ -100,14 +100,14 @@
 
     <!-- Dependencies that applications get -->
     <jspecify.version>1.0.1</jspecify.version>
-    <logback.version>1.6.6</logback.version>
-    <micrometer.version>1.18.0</micrometer.version>
-    <netty.version>4.2.18.Final</netty.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <logback.version>1.6.10</logback.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <!-- Generated code rejects an older runtime, so an older protoc generates it. -->
     <protoc.version>4.28.3</protoc.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
-    <sqlite.version>3.54.1.0</sqlite.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
+    <sqlite.version>3.55.0.0</sqlite.version>
     <slf4j.version>2.0.20</slf4j.version>
     <!-- The oldest supported versions: SLF4J's is that of Spring Boot 2.7, and the others those of 3.0. The transport is also tested with them, and NettyVersion checks the first. -->
     <netty.oldest.version>4.1.85.Final</netty.oldest.version>
@@ -121,13 +121,13 @@
     <picocli.version>4.7.7</picocli.version>
 
     <!-- Tests -->
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <kotlin.version>2.3.21</kotlin.version>
-    <japicmp.version>0.27.0</japicmp.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <kotlin.version>2.5.0</kotlin.version>
+    <japicmp.version>1.1.0</japicmp.version>
     <jazzer.version>0.30.0</jazzer.version>
-    <junit.version>5.14.4</junit.version>
+    <junit.version>5.14.5</junit.version>
 
     <!-- Static checks -->
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
@@ -324,7 +324,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>@{argLine} ${test.jvm} ${test.locale} ${test.reads}</argLine>
             <!-- The tests of a module share one JVM, so their order must be the same on every machine. -->
@@ -427,7 +427,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <groups>${test.tags.integration}</groups>
           </configuration>
@@ -465,12 +465,12 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.4</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.3</version>
+          <version>5.1.14</version>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -479,7 +479,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>enforce</id>
@@ -489,10 +489,10 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.8.7,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
                 </requireJavaVersion>
                 <requirePluginVersions/>
                 <dependencyConvergence/>
@@ -514,7 +514,7 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
+        <version>3.12.0</version>
         <!-- The root formats all sources, including those of the modules that do not inherit from it. -->
         <inherited>false</inherited>
         <configuration>
@@ -532,7 +532,7 @@
       <plugin>
         <groupId>org.jacoco</groupId>
         <artifactId>jacoco-maven-plugin</artifactId>
-        <version>0.8.14</version>
+        <version>0.8.16</version>
         <executions>
           <execution>
             <goals>
@@ -547,7 +547,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-source-plugin</artifactId>
-        <version>3.4.0</version>
+        <version>3.5.0</version>
         <configuration>
           <skipSource>${maven.deploy.skip}</skipSource>
         </configuration>

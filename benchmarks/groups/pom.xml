@@ -47,7 +47,7 @@
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-transport-native-epoll</artifactId>
-      <version>4.2.18.Final</version>
+      <version>4.2.22.Final</version>
       <classifier>linux-x86_64</classifier>
       <scope>runtime</scope>
     </dependency>

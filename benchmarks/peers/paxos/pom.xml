@@ -32,12 +32,12 @@
     <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-registry-prometheus</artifactId>
-      <version>1.18.0</version>
+      <version>1.18.1</version>
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-transport-native-epoll</artifactId>
-      <version>4.2.18.Final</version>
+      <version>4.2.22.Final</version>
       <classifier>linux-x86_64</classifier>
       <scope>runtime</scope>
     </dependency>

@@ -56,6 +56,7 @@ final class NativeLibrary {
         RocksDB.loadLibrary(); // This finds the loaded library, and unpacks nothing.
     }
 
+    @SuppressWarnings("restricted") // RocksDB needs native access in any case.
     private static boolean loadInstalled() {
         for (String name :
                 List.of(Environment.getSharedLibraryName("rocksdb"), Environment.getJniLibraryName("rocksdb"))) {

@@ -11,6 +11,7 @@ import dev.multipaxos.spi.Transport;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.MalformedURLException;
+import java.net.URI;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
@@ -60,7 +61,7 @@ class LibrariesTest {
         String file = type.getName().replace('.', '/') + ".class";
         String found = String.valueOf(type.getResource("/" + file));
         try {
-            return new URL(found.substring(0, found.length() - file.length()));
+            return URI.create(found.substring(0, found.length() - file.length())).toURL();
         } catch (MalformedURLException e) {
             throw new AssertionError(found, e);
         }

@@ -133,7 +133,7 @@ public final class Session implements AutoCloseable {
 
     /** Names the application's thread that waits for the next calls, which may run on another thread. */
     public void setWaitingThread(Thread thread) {
-        caller.waitingThreadId = thread.getId();
+        caller.waitingThreadId = thread.threadId();
     }
 
     /** Tells the session after how long the application abandons each of the next calls; 0 if it sets no limit. */

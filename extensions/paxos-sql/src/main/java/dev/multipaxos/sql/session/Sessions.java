@@ -38,7 +38,7 @@ public final class Sessions {
             return PROCESS
                     + (waitingThreadId != 0
                             ? waitingThreadId
-                            : Thread.currentThread().getId());
+                            : Thread.currentThread().threadId());
         }
     }
 
