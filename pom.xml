@@ -116,7 +116,7 @@
     <jackson.oldest.version>2.14.1</jackson.oldest.version>
 
     <!-- Examples and tools -->
-    <jackson.version>2.22.4</jackson.version>
+    <jackson.version>3.3.1</jackson.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <picocli.version>4.7.7</picocli.version>
 
@@ -271,12 +271,12 @@
         </exclusions>
       </dependency>
       <dependency>
-        <groupId>com.fasterxml.jackson.core</groupId>
+        <groupId>tools.jackson.core</groupId>
         <artifactId>jackson-core</artifactId>
         <version>${jackson.version}</version>
       </dependency>
       <dependency>
-        <groupId>com.fasterxml.jackson.core</groupId>
+        <groupId>tools.jackson.core</groupId>
         <artifactId>jackson-databind</artifactId>
         <version>${jackson.version}</version>
       </dependency>
@@ -498,7 +498,7 @@
                 <dependencyConvergence/>
                 <bannedDependencies>
                   <excludes>
-                    <exclude>commons-logging</exclude>
+                    <exclude>commons-logging:*:*:jar:compile</exclude>
                     <exclude>log4j</exclude>
                     <exclude>org.apache.logging.log4j</exclude>
                     <exclude>com.google.guava:guava</exclude>

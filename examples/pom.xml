@@ -54,7 +54,7 @@
           <artifactId>paxos-rocksdb</artifactId>
         </exclusion>
         <exclusion>
-          <groupId>com.fasterxml.jackson.core</groupId>
+          <groupId>tools.jackson.core</groupId>
           <artifactId>jackson-core</artifactId>
         </exclusion>
       </exclusions>

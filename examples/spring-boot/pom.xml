@@ -18,7 +18,7 @@
     <skipITs>${skipTests}</skipITs>
     <skipTests>false</skipTests>
     <multipaxos.version>0.1.0-SNAPSHOT</multipaxos.version>
-    <spring-boot.version>3.5.16</spring-boot.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
   </properties>
 
   <dependencyManagement>
@@ -75,6 +75,7 @@
   </dependencies>
 
   <build>
+    <finalName>replicated-map</finalName>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -85,7 +86,7 @@
         </configuration>
       </plugin>
       <plugin>
-        <!-- Without this entry, JDK 24 and later warn when RocksDB loads its native library. -->
+        <!-- Without this entry, the JVM warns when RocksDB loads its native library. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <version>3.5.1</version>
@@ -101,9 +102,6 @@
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-maven-plugin</artifactId>
         <version>${spring-boot.version}</version>
-        <configuration>
-          <finalName>replicated-map</finalName>
-        </configuration>
         <executions>
           <execution>
             <goals>
@@ -235,10 +233,10 @@
       </properties>
     </profile>
     <profile>
-      <!-- Netty 4.2 in place of 4.1 -->
-      <id>spring-boot-4</id>
+      <!-- The last release of Spring Boot 3, which selects Netty 4.1 and JUnit 5 -->
+      <id>spring-boot-3</id>
       <properties>
-        <spring-boot.version>4.2.0</spring-boot.version>
+        <spring-boot.version>3.5.16</spring-boot.version>
       </properties>
     </profile>
   </profiles>

@@ -12,11 +12,12 @@
 
   <artifactId>paxos-spring-boot-starter</artifactId>
   <name>Multipaxos :: Spring Boot starter</name>
-  <description>Runs a node, a host or a SQL database in Spring Boot 3 or 4</description>
+  <description>Runs a node, a host or a SQL database in Spring Boot 3.5 or 4</description>
 
   <properties>
-    <spring-boot.version>3.5.16</spring-boot.version>
-    <spring-boot-4.version>4.2.0</spring-boot-4.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
+    <!-- The last release of Spring Boot 3. Earlier minor versions do not support Java 25. -->
+    <spring-boot-3.version>3.5.16</spring-boot-3.version>
   </properties>
 
   <dependencyManagement>
@@ -65,14 +66,7 @@
       <!-- The health API of Spring Boot 3 -->
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-actuator</artifactId>
-      <version>${spring-boot.version}</version>
-      <scope>provided</scope>
-    </dependency>
-    <dependency>
-      <!-- The health API of Spring Boot 4 -->
-      <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-health</artifactId>
-      <version>${spring-boot-4.version}</version>
+      <version>${spring-boot-3.version}</version>
       <scope>provided</scope>
       <exclusions>
         <exclusion>
@@ -80,6 +74,13 @@
           <artifactId>*</artifactId>
         </exclusion>
       </exclusions>
+    </dependency>
+    <dependency>
+      <!-- The health API of Spring Boot 4 -->
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-health</artifactId>
+      <version>${spring-boot.version}</version>
+      <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>dev.multipaxos</groupId>
@@ -146,7 +147,39 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <useModulePath>false</useModulePath>
+          <classpathDependencyExcludes>
+            <exclude>org.springframework.boot:spring-boot-actuator</exclude>
+          </classpathDependencyExcludes>
         </configuration>
+        <executions>
+          <execution>
+            <!-- Repeats the tests on Spring Boot 3, with the classes that were compiled against Spring Boot 4. -->
+            <id>oldest-libraries</id>
+            <phase>${test.oldest.phase}</phase>
+            <configuration>
+              <classpathDependencyExcludes combine.self="override">
+                <exclude>org.springframework*:*</exclude>
+              </classpathDependencyExcludes>
+              <additionalClasspathDependencies combine.self="override">
+                <dependency>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-autoconfigure</artifactId>
+                  <version>${spring-boot-3.version}</version>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-actuator</artifactId>
+                  <version>${spring-boot-3.version}</version>
+                </dependency>
+                <dependency>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-test</artifactId>
+                  <version>${spring-boot-3.version}</version>
+                </dependency>
+              </additionalClasspathDependencies>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

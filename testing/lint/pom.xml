@@ -23,14 +23,15 @@
     <dependency>
       <groupId>com.google.errorprone</groupId>
       <artifactId>error_prone_core</artifactId>
-      <version>2.42.0</version>
+      <version>2.54.0</version>
     </dependency>
     <dependency>
       <groupId>com.uber.nullaway</groupId>
       <artifactId>nullaway</artifactId>
-      <version>0.14.3</version>
+      <version>0.14.4</version>
     </dependency>
     <dependency>
+      <!-- The compiler plugin provides this version at run time. -->
       <groupId>org.codehaus.plexus</groupId>
       <artifactId>plexus-compiler-javac</artifactId>
       <version>2.17.0</version>
@@ -39,7 +40,7 @@
     <dependency>
       <groupId>org.eclipse.sisu</groupId>
       <artifactId>org.eclipse.sisu.plexus</artifactId>
-      <version>1.0.0</version>
+      <version>1.1.2</version>
       <scope>provided</scope>
     </dependency>
     <dependency>

@@ -37,6 +37,6 @@ public final class WorkProblems {
         if (problems.size() > SHOWN_MAX) {
             texts.add((problems.size() - SHOWN_MAX) + " more registrations of background work have problems");
         }
-        return texts;
+        return List.copyOf(texts);
     }
 }

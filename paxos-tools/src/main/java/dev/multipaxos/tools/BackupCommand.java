@@ -205,16 +205,16 @@ final class BackupCommand implements Callable<Integer> {
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
-                json.writeStringField("file", file.toString());
-                json.writeNumberField("bytes", bytes);
-                json.writeNumberField("slot", result.slot());
-                json.writeStringField("member", result.member());
-                json.writeBooleanField("stale", result.isStale());
-                json.writeStringField("key", result.keyId());
+                json.writeStringProperty("file", file.toString());
+                json.writeNumberProperty("bytes", bytes);
+                json.writeNumberProperty("slot", result.slot());
+                json.writeStringProperty("member", result.member());
+                json.writeBooleanProperty("stale", result.isStale());
+                json.writeStringProperty("key", result.keyId());
                 if (isOfHosts(result)) {
-                    json.writeNumberField("groups", result.groups().size());
+                    json.writeNumberProperty("groups", result.groups().size());
                     Output.writeTexts(json, "staleGroups", result.staleGroups());
-                    json.writeBooleanField("consistent", result.isConsistent());
+                    json.writeBooleanProperty("consistent", result.isConsistent());
                 }
                 json.writeEndObject();
             });

@@ -1,6 +1,5 @@
 package dev.multipaxos.tools;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import dev.multipaxos.operator.BackupKeys;
 import dev.multipaxos.operator.BackupReport;
 import dev.multipaxos.operator.BackupReport.Slots;
@@ -10,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
 
 /** The part of {@code paxos verify} that checks backups. */
 final class BackupVerification {
@@ -54,24 +54,24 @@ final class BackupVerification {
         return report.isIntact() ? 0 : CommandFailed.FAILED;
     }
 
-    private static void write(JsonGenerator json, BackupReport report) throws IOException {
+    private static void write(JsonGenerator json, BackupReport report) {
         json.writeStartObject();
-        json.writeBooleanField("whole", report.isIntact());
-        json.writeArrayFieldStart("files");
+        json.writeBooleanProperty("whole", report.isIntact());
+        json.writeArrayPropertyStart("files");
         for (BackupReport.File file : report.files()) {
             json.writeStartObject();
-            json.writeStringField("file", file.path().toString());
-            json.writeStringField("kind", file.isLog() ? "log" : "backup");
+            json.writeStringProperty("file", file.path().toString());
+            json.writeStringProperty("kind", file.isLog() ? "log" : "backup");
             Slots slots = file.slots();
             if (slots != null) {
                 write(json, slots);
             }
-            json.writeStringField("key", file.keyId());
-            json.writeStringField("problem", file.problem());
+            json.writeStringProperty("key", file.keyId());
+            json.writeStringProperty("problem", file.problem());
             json.writeEndObject();
         }
         json.writeEndArray();
-        json.writeArrayFieldStart("restorable");
+        json.writeArrayPropertyStart("restorable");
         for (Slots slots : report.restorable()) {
             json.writeStartObject();
             write(json, slots);
@@ -83,8 +83,8 @@ final class BackupVerification {
         json.writeEndObject();
     }
 
-    private static void write(JsonGenerator json, Slots slots) throws IOException {
-        json.writeNumberField("firstSlot", slots.first());
-        json.writeNumberField("lastSlot", slots.last());
+    private static void write(JsonGenerator json, Slots slots) {
+        json.writeNumberProperty("firstSlot", slots.first());
+        json.writeNumberProperty("lastSlot", slots.last());
     }
 }

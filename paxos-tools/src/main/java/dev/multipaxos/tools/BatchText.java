@@ -1,18 +1,17 @@
 package dev.multipaxos.tools;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandText;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.wire.WireException;
-import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import tools.jackson.core.JsonGenerator;
 
 /** A readable form of the commands in one slot. */
 record BatchText(Instant logTime, List<Command> commands) {
@@ -31,19 +30,19 @@ record BatchText(Instant logTime, List<Command> commands) {
     }
 
     /** Adds fields to the object of the record. */
-    void write(JsonGenerator json) throws IOException {
-        json.writeStringField("logTime", logTime.toString());
-        json.writeArrayFieldStart("commands");
+    void write(JsonGenerator json) {
+        json.writeStringProperty("logTime", logTime.toString());
+        json.writeArrayPropertyStart("commands");
         for (Command command : commands) {
             json.writeStartObject();
-            json.writeStringField("kind", kind(command));
-            json.writeStringField("session", Long.toString(command.session())); // It may not fit into a double.
-            json.writeNumberField("sequence", command.sequence());
+            json.writeStringProperty("kind", kind(command));
+            json.writeStringProperty("session", Long.toString(command.session())); // It may not fit into a double.
+            json.writeNumberProperty("sequence", command.sequence());
             String text = CommandText.printable(command.payload());
             if (text != null) {
-                json.writeStringField("text", text);
+                json.writeStringProperty("text", text);
             } else {
-                json.writeStringField(
+                json.writeStringProperty(
                         "hex", HexFormat.of().formatHex(command.payload().toArray()));
             }
             json.writeEndObject();

@@ -140,8 +140,8 @@ final class Change {
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
-                json.writeNumberField("change", id);
-                json.writeArrayFieldStart("members");
+                json.writeNumberProperty("change", id);
+                json.writeArrayPropertyStart("members");
                 for (int member : members) {
                     json.writeNumber(member);
                 }

@@ -114,18 +114,18 @@ final class CursorsCommand implements Callable<Integer> {
     private void printJson(List<Row> rows) throws IOException {
         output.json(json -> {
             json.writeStartObject();
-            json.writeArrayFieldStart("cursors");
+            json.writeArrayPropertyStart("cursors");
             for (Row row : rows) {
                 json.writeStartObject();
-                json.writeStringField("name", row.cursor().name());
-                json.writeNumberField("slot", row.cursor().position().slot());
-                json.writeNumberField("index", row.cursor().position().index());
-                json.writeNumberField("lagSlots", row.lagSlots());
+                json.writeStringProperty("name", row.cursor().name());
+                json.writeNumberProperty("slot", row.cursor().position().slot());
+                json.writeNumberProperty("index", row.cursor().position().index());
+                json.writeNumberProperty("lagSlots", row.lagSlots());
                 if (row.lagBytes() != null) {
-                    json.writeNumberField("lagBytes", row.lagBytes());
+                    json.writeNumberProperty("lagBytes", row.lagBytes());
                 }
-                json.writeNumberField("retainedBytesMax", row.cursor().retainedBytesMax());
-                json.writeBooleanField("overLimit", row.cursor().isOverLimit());
+                json.writeNumberProperty("retainedBytesMax", row.cursor().retainedBytesMax());
+                json.writeBooleanProperty("overLimit", row.cursor().isOverLimit());
                 json.writeEndObject();
             }
             json.writeEndArray();
@@ -165,7 +165,7 @@ final class CursorsCommand implements Callable<Integer> {
                 if (parent.output.isJson()) {
                     parent.output.json(json -> {
                         json.writeStartObject();
-                        json.writeStringField("deleted", name);
+                        json.writeStringProperty("deleted", name);
                         json.writeEndObject();
                     });
                 } else {

@@ -1,8 +1,7 @@
 package dev.multipaxos.tools;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.IOException;
 import java.util.List;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * A corruption found in a file.
@@ -18,13 +17,13 @@ record Damage(String file, long offset, String what) {
         return file + ": offset " + offset + ": " + what;
     }
 
-    static void write(JsonGenerator json, List<Damage> damage) throws IOException {
-        json.writeArrayFieldStart("damage");
+    static void write(JsonGenerator json, List<Damage> damage) {
+        json.writeArrayPropertyStart("damage");
         for (Damage each : damage) {
             json.writeStartObject();
-            json.writeStringField("file", each.file);
-            json.writeNumberField("offset", each.offset);
-            json.writeStringField("what", each.what);
+            json.writeStringProperty("file", each.file);
+            json.writeNumberProperty("offset", each.offset);
+            json.writeStringProperty("what", each.what);
             json.writeEndObject();
         }
         json.writeEndArray();

@@ -87,8 +87,6 @@ final class DumpCommand extends DirectoryCommand {
                 }
             } catch (WireException e) {
                 damage(file, offset, "kind " + kind + ", " + body + ", cannot be understood: " + e.getMessage());
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
             }
         }
 
@@ -103,22 +101,18 @@ final class DumpCommand extends DirectoryCommand {
                         + bodyBytes + " bytes, encrypted with key '" + keyId + "'");
                 return;
             }
-            try {
-                output().json(json -> {
-                    json.writeStartObject();
-                    json.writeStringField("file", file);
-                    json.writeNumberField("offset", offset);
-                    json.writeNumberField("group", id);
-                    json.writeStringField("kind", String.valueOf(kind));
-                    json.writeNumberField("slotFrom", slotFrom);
-                    json.writeNumberField("slotTo", slotTo);
-                    json.writeNumberField("bytes", bodyBytes);
-                    json.writeStringField("encryptedWith", keyId);
-                    json.writeEndObject();
-                });
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
+            output().json(json -> {
+                json.writeStartObject();
+                json.writeStringProperty("file", file);
+                json.writeNumberProperty("offset", offset);
+                json.writeNumberProperty("group", id);
+                json.writeStringProperty("kind", String.valueOf(kind));
+                json.writeNumberProperty("slotFrom", slotFrom);
+                json.writeNumberProperty("slotTo", slotTo);
+                json.writeNumberProperty("bytes", bodyBytes);
+                json.writeStringProperty("encryptedWith", keyId);
+                json.writeEndObject();
+            });
         }
 
         private boolean isLeftOut(int id, long slotFrom, long slotTo) {
@@ -136,22 +130,21 @@ final class DumpCommand extends DirectoryCommand {
                 long slotFrom,
                 long slotTo,
                 RecordText text,
-                @Nullable BatchText batch)
-                throws IOException {
+                @Nullable BatchText batch) {
             output().json(json -> {
                 json.writeStartObject();
-                json.writeStringField("file", file);
-                json.writeNumberField("offset", offset);
-                json.writeNumberField("group", id);
-                json.writeStringField("kind", text.kind());
-                json.writeNumberField("slotFrom", slotFrom);
-                json.writeNumberField("slotTo", slotTo);
-                json.writeStringField("detail", text.detail());
+                json.writeStringProperty("file", file);
+                json.writeNumberProperty("offset", offset);
+                json.writeNumberProperty("group", id);
+                json.writeStringProperty("kind", text.kind());
+                json.writeNumberProperty("slotFrom", slotFrom);
+                json.writeNumberProperty("slotTo", slotTo);
+                json.writeStringProperty("detail", text.detail());
                 Bytes value = text.value();
                 if (value != null) {
-                    json.writeNumberField("valueBytes", value.length());
+                    json.writeNumberProperty("valueBytes", value.length());
                     if (values) {
-                        json.writeStringField("value", hex(value));
+                        json.writeStringProperty("value", hex(value));
                     }
                 }
                 if (batch != null) {
@@ -169,17 +162,13 @@ final class DumpCommand extends DirectoryCommand {
                 out.println("DAMAGED: " + found);
                 return;
             }
-            try {
-                output().json(json -> {
-                    json.writeStartObject();
-                    json.writeStringField("file", file);
-                    json.writeNumberField("offset", offset);
-                    json.writeStringField("damage", what);
-                    json.writeEndObject();
-                });
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
+            output().json(json -> {
+                json.writeStartObject();
+                json.writeStringProperty("file", file);
+                json.writeNumberProperty("offset", offset);
+                json.writeStringProperty("damage", what);
+                json.writeEndObject();
+            });
         }
 
         private String slots(long slotFrom, long slotTo) {

@@ -2,8 +2,6 @@ package dev.multipaxos.tools;
 
 import dev.multipaxos.operator.FollowListener;
 import dev.multipaxos.operator.FollowStatus;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -46,21 +44,17 @@ final class FollowReporter implements FollowListener {
                     isStalled ? ", STALLED" : ""));
             return;
         }
-        try {
-            output.json(json -> {
-                json.writeStartObject();
-                json.writeStringField(
-                        "time", Instant.now().truncatedTo(ChronoUnit.MILLIS).toString());
-                json.writeNumberField("copiedSlot", status.copiedSlot());
-                json.writeNumberField("clusterSlot", status.clusterSlot());
-                json.writeNumberField("lagSlots", status.lagSlots());
-                json.writeNumberField("lagMillis", status.lag().toMillis());
-                json.writeBooleanField("stalled", status.isStalled());
-                json.writeStringField("reason", status.stall());
-                json.writeEndObject();
-            });
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        output.json(json -> {
+            json.writeStartObject();
+            json.writeStringProperty(
+                    "time", Instant.now().truncatedTo(ChronoUnit.MILLIS).toString());
+            json.writeNumberProperty("copiedSlot", status.copiedSlot());
+            json.writeNumberProperty("clusterSlot", status.clusterSlot());
+            json.writeNumberProperty("lagSlots", status.lagSlots());
+            json.writeNumberProperty("lagMillis", status.lag().toMillis());
+            json.writeBooleanProperty("stalled", status.isStalled());
+            json.writeStringProperty("reason", status.stall());
+            json.writeEndObject();
+        });
     }
 }

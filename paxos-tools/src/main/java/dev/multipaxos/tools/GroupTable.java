@@ -1,13 +1,11 @@
 package dev.multipaxos.tools;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import dev.multipaxos.GroupStatus;
 import dev.multipaxos.HostStatus;
 import dev.multipaxos.operator.GroupInfo;
 import dev.multipaxos.operator.GroupListing;
 import dev.multipaxos.operator.Operator;
 import dev.multipaxos.wire.PeerText;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -17,6 +15,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * The groups of a cluster of hosts, combined from the listings of all responding hosts. Requesting a listing does not
@@ -117,16 +116,16 @@ record GroupTable(List<Row> rows, boolean isComplete) {
             return problems;
         }
 
-        void write(JsonGenerator json) throws IOException {
+        void write(JsonGenerator json) {
             json.writeStartObject();
-            json.writeStringField("name", info.name());
-            json.writeStringField("type", info.type());
+            json.writeStringProperty("name", info.name());
+            json.writeStringProperty("type", info.type());
             Output.writeNumbers(json, "hosts", info.hosts());
-            json.writeBooleanField("moving", info.moving());
-            json.writeNumberField("leader", leader());
-            json.writeNumberField("preferredLeader", info.preferred());
-            json.writeNumberField("chosenUpToSlot", chosenUpTo());
-            json.writeNumberField("lagSlots", lag());
+            json.writeBooleanProperty("moving", info.moving());
+            json.writeNumberProperty("leader", leader());
+            json.writeNumberProperty("preferredLeader", info.preferred());
+            json.writeNumberProperty("chosenUpToSlot", chosenUpTo());
+            json.writeNumberProperty("lagSlots", lag());
             Output.writeTexts(json, "problems", problems());
             json.writeEndObject();
         }

@@ -1,6 +1,5 @@
 package dev.multipaxos.tools;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import dev.multipaxos.spi.DurableStorage.GroupTrim;
 import dev.multipaxos.tools.Summary.Group;
 import dev.multipaxos.tools.Summary.Identity;
@@ -15,6 +14,7 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
+import tools.jackson.core.JsonGenerator;
 
 /** {@code paxos inspect}. */
 @Command(
@@ -107,43 +107,43 @@ final class InspectCommand extends DirectoryCommand {
 
     // ---- JSON output ----
 
-    private void write(JsonGenerator json, Summary summary) throws IOException {
+    private void write(JsonGenerator json, Summary summary) {
         json.writeStartObject();
-        json.writeStringField("directory", directory().toString());
+        json.writeStringProperty("directory", directory().toString());
         Identity identity = summary.identity();
         if (identity != null) {
             write(json, identity);
         }
         Listed listed = summary.listed();
         if (listed != null) {
-            json.writeNumberField("bootCount", listed.bootCount());
-            json.writeNumberField("durable", summary.mark());
+            json.writeNumberProperty("bootCount", listed.bootCount());
+            json.writeNumberProperty("durable", summary.mark());
         }
-        json.writeArrayFieldStart("segments");
+        json.writeArrayPropertyStart("segments");
         for (Segment segment : summary.segments()) {
             write(json, segment);
         }
         json.writeEndArray();
-        json.writeArrayFieldStart("groups");
+        json.writeArrayPropertyStart("groups");
         for (Map.Entry<Integer, Group> group : summary.groups().entrySet()) {
             write(json, group.getKey(), group.getValue());
         }
         json.writeEndArray();
-        json.writeArrayFieldStart("snapshots");
+        json.writeArrayPropertyStart("snapshots");
         for (Snapshot snapshot : summary.snapshots()) {
             json.writeStartObject();
-            json.writeStringField("file", snapshot.file());
-            json.writeNumberField("group", snapshot.group());
-            json.writeNumberField("slot", snapshot.slot());
-            json.writeNumberField("bytes", snapshot.bytes());
+            json.writeStringProperty("file", snapshot.file());
+            json.writeNumberProperty("group", snapshot.group());
+            json.writeNumberProperty("slot", snapshot.slot());
+            json.writeNumberProperty("bytes", snapshot.bytes());
             json.writeEndObject();
         }
         json.writeEndArray();
-        json.writeArrayFieldStart("otherFiles");
+        json.writeArrayPropertyStart("otherFiles");
         for (Other other : summary.others()) {
             json.writeStartObject();
-            json.writeStringField("file", other.file());
-            json.writeNumberField("bytes", other.bytes());
+            json.writeStringProperty("file", other.file());
+            json.writeNumberProperty("bytes", other.bytes());
             json.writeEndObject();
         }
         json.writeEndArray();
@@ -154,25 +154,25 @@ final class InspectCommand extends DirectoryCommand {
         json.writeEndObject();
     }
 
-    private static void write(JsonGenerator json, Identity identity) throws IOException {
-        json.writeNumberField("node", identity.node());
-        json.writeStringField("storageId", Long.toHexString(identity.storageId()));
+    private static void write(JsonGenerator json, Identity identity) {
+        json.writeNumberProperty("node", identity.node());
+        json.writeStringProperty("storageId", Long.toHexString(identity.storageId()));
         BootstrapConfig bootstrapConfig = identity.bootstrapConfig();
         if (bootstrapConfig == null) {
             return;
         }
-        json.writeObjectFieldStart("founding");
-        json.writeNumberField("group", bootstrapConfig.group());
-        json.writeNumberField("alpha", bootstrapConfig.alpha());
-        json.writeNumberField("phase1", bootstrapConfig.phase1());
-        json.writeNumberField("phase2", bootstrapConfig.phase2());
-        json.writeArrayFieldStart("members");
+        json.writeObjectPropertyStart("founding");
+        json.writeNumberProperty("group", bootstrapConfig.group());
+        json.writeNumberProperty("alpha", bootstrapConfig.alpha());
+        json.writeNumberProperty("phase1", bootstrapConfig.phase1());
+        json.writeNumberProperty("phase2", bootstrapConfig.phase2());
+        json.writeArrayPropertyStart("members");
         for (BootstrapConfig.InitialMember member : bootstrapConfig.members()) {
             json.writeStartObject();
-            json.writeNumberField("node", member.node());
-            json.writeStringField("address", member.address());
+            json.writeNumberProperty("node", member.node());
+            json.writeStringProperty("address", member.address());
             if (!member.zone().isEmpty()) {
-                json.writeStringField("zone", member.zone());
+                json.writeStringProperty("zone", member.zone());
             }
             json.writeEndObject();
         }
@@ -180,12 +180,12 @@ final class InspectCommand extends DirectoryCommand {
         json.writeEndObject();
     }
 
-    private static void write(JsonGenerator json, Map<String, List<String>> keys) throws IOException {
-        json.writeArrayFieldStart("keys");
+    private static void write(JsonGenerator json, Map<String, List<String>> keys) {
+        json.writeArrayPropertyStart("keys");
         for (Map.Entry<String, List<String>> key : keys.entrySet()) {
             json.writeStartObject();
-            json.writeStringField("id", key.getKey());
-            json.writeArrayFieldStart("files");
+            json.writeStringProperty("id", key.getKey());
+            json.writeArrayPropertyStart("files");
             for (String file : key.getValue()) {
                 json.writeString(file);
             }
@@ -195,35 +195,35 @@ final class InspectCommand extends DirectoryCommand {
         json.writeEndArray();
     }
 
-    private static void write(JsonGenerator json, Segment segment) throws IOException {
+    private static void write(JsonGenerator json, Segment segment) {
         json.writeStartObject();
-        json.writeStringField("file", segment.file);
-        json.writeNumberField("bytes", segment.bytes);
-        json.writeNumberField("position", segment.position);
-        json.writeNumberField("firstBatch", segment.firstBatch);
-        json.writeNumberField("batches", segment.batches);
-        json.writeNumberField("records", segment.records);
-        json.writeNumberField("slotFrom", segment.slotFrom);
-        json.writeNumberField("slotTo", segment.slotTo);
-        json.writeNumberField("end", segment.end);
-        json.writeNumberField("unfinishedBytes", segment.tail);
+        json.writeStringProperty("file", segment.file);
+        json.writeNumberProperty("bytes", segment.bytes);
+        json.writeNumberProperty("position", segment.position);
+        json.writeNumberProperty("firstBatch", segment.firstBatch);
+        json.writeNumberProperty("batches", segment.batches);
+        json.writeNumberProperty("records", segment.records);
+        json.writeNumberProperty("slotFrom", segment.slotFrom);
+        json.writeNumberProperty("slotTo", segment.slotTo);
+        json.writeNumberProperty("end", segment.end);
+        json.writeNumberProperty("unfinishedBytes", segment.tail);
         json.writeEndObject();
     }
 
-    private static void write(JsonGenerator json, int id, Group group) throws IOException {
+    private static void write(JsonGenerator json, int id, Group group) {
         json.writeStartObject();
-        json.writeNumberField("group", id);
-        json.writeStringField("promised", group.promisedRound + "." + group.promisedNode);
-        json.writeNumberField("chosenUpTo", group.chosenUpTo);
-        json.writeNumberField("trimmedUpTo", group.trimmedUpTo);
-        json.writeNumberField("records", group.records);
-        json.writeNumberField("slotFrom", group.slotFrom);
-        json.writeNumberField("slotTo", group.slotTo);
-        json.writeArrayFieldStart("pinned");
+        json.writeNumberProperty("group", id);
+        json.writeStringProperty("promised", group.promisedRound + "." + group.promisedNode);
+        json.writeNumberProperty("chosenUpTo", group.chosenUpTo);
+        json.writeNumberProperty("trimmedUpTo", group.trimmedUpTo);
+        json.writeNumberProperty("records", group.records);
+        json.writeNumberProperty("slotFrom", group.slotFrom);
+        json.writeNumberProperty("slotTo", group.slotTo);
+        json.writeArrayPropertyStart("pinned");
         for (PeerStorageRecord peerStorageRecord : group.pinned.values()) {
             json.writeStartObject();
-            json.writeNumberField("node", peerStorageRecord.node());
-            json.writeStringField("storageId", Long.toHexString(peerStorageRecord.storageId()));
+            json.writeNumberProperty("node", peerStorageRecord.node());
+            json.writeStringProperty("storageId", Long.toHexString(peerStorageRecord.storageId()));
             json.writeEndObject();
         }
         json.writeEndArray();

@@ -1,11 +1,11 @@
 package dev.multipaxos.tools;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import dev.multipaxos.operator.ClusterSurvey;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import tools.jackson.core.JsonGenerator;
 
 /** {@code paxos members}, which lists the members. Its subcommands change the membership. */
 @Command(
@@ -75,20 +75,20 @@ final class MembersCommand implements Callable<Integer> {
         return 0;
     }
 
-    private static void write(JsonGenerator json, Target target, ClusterSurvey list) throws IOException {
+    private static void write(JsonGenerator json, Target target, ClusterSurvey list) {
         json.writeStartObject();
-        json.writeArrayFieldStart("members");
+        json.writeArrayPropertyStart("members");
         for (ClusterSurvey.Entry member : list.members()) {
             json.writeStartObject();
-            json.writeNumberField("id", target.id(member.id()));
+            json.writeNumberProperty("id", target.id(member.id()));
             if (!member.address().isEmpty()) {
-                json.writeStringField("address", member.address());
+                json.writeStringProperty("address", member.address());
             }
             json.writeEndObject();
         }
         json.writeEndArray();
-        json.writeNumberField("leader", target.id(list.leader()));
-        json.writeBooleanField("settled", list.settled());
+        json.writeNumberProperty("leader", target.id(list.leader()));
+        json.writeBooleanProperty("settled", list.settled());
         json.writeEndObject();
     }
 }

@@ -168,13 +168,13 @@ final class NewMember {
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
-                json.writeStringField("directory", directory.toString());
-                json.writeNumberField("node", node);
-                json.writeNumberField("slot", restoration.slot());
-                json.writeStringField("time", restoration.time().toString());
-                json.writeStringField("founding", name);
-                json.writeStringField("membership", QuorumLayout.expression(membership));
-                json.writeBooleanField("complete", restoration.shortfall().isEmpty());
+                json.writeStringProperty("directory", directory.toString());
+                json.writeNumberProperty("node", node);
+                json.writeNumberProperty("slot", restoration.slot());
+                json.writeStringProperty("time", restoration.time().toString());
+                json.writeStringProperty("founding", name);
+                json.writeStringProperty("membership", QuorumLayout.expression(membership));
+                json.writeBooleanProperty("complete", restoration.shortfall().isEmpty());
                 RestoredGroups.write(json, restoration);
                 json.writeEndObject();
             });

@@ -1,9 +1,5 @@
 package dev.multipaxos.tools;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.StreamWriteFeature;
-import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.Collection;
 import java.util.List;
@@ -11,6 +7,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.StreamWriteFeature;
+import tools.jackson.core.json.JsonFactory;
 
 /** Prints the output of a command as human-readable text or as JSON. */
 @SuppressWarnings({"UnusedVariable", "NullAway.Init"}) // picocli sets the fields
@@ -22,7 +22,7 @@ final class Output {
 
     /** Writes one JSON value. */
     interface Value {
-        void write(JsonGenerator json) throws IOException;
+        void write(JsonGenerator json);
     }
 
     @Option(names = "--json", scope = ScopeType.INHERIT, description = "print JSON instead of human-readable text")
@@ -54,16 +54,16 @@ final class Output {
     }
 
     /** Prints a JSON value on a line of its own. */
-    void json(Value value) throws IOException {
-        try (JsonGenerator generator = JSON.createGenerator(out())) {
+    void json(Value value) {
+        try (JsonGenerator generator = JSON.createGenerator(ObjectWriteContext.empty(), out())) {
             value.write(generator);
         }
         out().println();
     }
 
     /** Writes a field whose value is an array of strings. */
-    static void writeTexts(JsonGenerator json, String name, List<String> texts) throws IOException {
-        json.writeArrayFieldStart(name);
+    static void writeTexts(JsonGenerator json, String name, List<String> texts) {
+        json.writeArrayPropertyStart(name);
         for (String text : texts) {
             json.writeString(text);
         }
@@ -71,8 +71,8 @@ final class Output {
     }
 
     /** Writes a field whose value is an array of numbers. */
-    static void writeNumbers(JsonGenerator json, String name, Collection<Integer> numbers) throws IOException {
-        json.writeArrayFieldStart(name);
+    static void writeNumbers(JsonGenerator json, String name, Collection<Integer> numbers) {
+        json.writeArrayPropertyStart(name);
         for (int number : numbers) {
             json.writeNumber(number);
         }

@@ -45,7 +45,7 @@ final class PlacementCommands {
             if (output.isJson()) {
                 output.json(json -> {
                     json.writeStartObject();
-                    json.writeStringField("done", result);
+                    json.writeStringProperty("done", result);
                     json.writeEndObject();
                 });
             } else {

@@ -202,12 +202,12 @@ final class RangesCommand {
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
-                json.writeStringField("file", file.toString());
-                json.writeStringField("timestamp", backup.timestamp().toString());
-                json.writeNumberField("keys", backup.keys());
-                json.writeNumberField("bytes", backup.bytes());
-                json.writeNumberField("ranges", backup.ranges());
-                json.writeStringField("key", keyId);
+                json.writeStringProperty("file", file.toString());
+                json.writeStringProperty("timestamp", backup.timestamp().toString());
+                json.writeNumberProperty("keys", backup.keys());
+                json.writeNumberProperty("bytes", backup.bytes());
+                json.writeNumberProperty("ranges", backup.ranges());
+                json.writeStringProperty("key", keyId);
                 json.writeEndObject();
             });
         } else {

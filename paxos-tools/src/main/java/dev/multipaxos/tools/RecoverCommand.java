@@ -213,8 +213,8 @@ final class RecoverCommand implements Callable<Integer> {
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
-                json.writeBooleanField("complete", restoration.shortfall().isEmpty());
-                json.writeStringField("shortfall", restoration.shortfall());
+                json.writeBooleanProperty("complete", restoration.shortfall().isEmpty());
+                json.writeStringProperty("shortfall", restoration.shortfall());
                 Output.writeTexts(json, "warnings", restoration.warnings());
                 RestoredGroups.write(json, restoration);
                 json.writeEndObject();
@@ -254,21 +254,21 @@ final class RecoverCommand implements Callable<Integer> {
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
-                json.writeArrayFieldStart("directories");
+                json.writeArrayPropertyStart("directories");
                 for (SurvivingReplica survivingReplica : survivors) {
                     json.writeStartObject();
-                    json.writeStringField(
+                    json.writeStringProperty(
                             "directory", survivingReplica.directory().toString());
-                    json.writeNumberField("node", survivingReplica.node());
-                    json.writeNumberField("chosenUpTo", survivingReplica.chosenUpTo());
-                    json.writeNumberField("votedUpTo", survivingReplica.end());
-                    json.writeStringField("time", survivingReplica.time().toString());
-                    json.writeNumberField("damaged", survivingReplica.damaged());
+                    json.writeNumberProperty("node", survivingReplica.node());
+                    json.writeNumberProperty("chosenUpTo", survivingReplica.chosenUpTo());
+                    json.writeNumberProperty("votedUpTo", survivingReplica.end());
+                    json.writeStringProperty("time", survivingReplica.time().toString());
+                    json.writeNumberProperty("damaged", survivingReplica.damaged());
                     json.writeEndObject();
                 }
                 json.writeEndArray();
-                json.writeNumberField("best", best.node());
-                json.writeStringField("shortfall", shortfall);
+                json.writeNumberProperty("best", best.node());
+                json.writeStringProperty("shortfall", shortfall);
                 json.writeEndObject();
             });
             return;

@@ -120,7 +120,7 @@ final class RestoreCommand implements Callable<Integer> {
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
-                json.writeBooleanField("complete", restoration.shortfall().isEmpty());
+                json.writeBooleanProperty("complete", restoration.shortfall().isEmpty());
                 RestoredGroups.write(json, restoration);
                 json.writeEndObject();
             });
@@ -135,12 +135,12 @@ final class RestoreCommand implements Callable<Integer> {
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
-                json.writeStringField("backup", place.toString());
-                json.writeStringField("cluster", cluster);
-                json.writeNumberField("slot", restoration.slot());
-                json.writeStringField("time", restoration.time().toString());
-                json.writeBooleanField("complete", restoration.shortfall().isEmpty());
-                json.writeStringField("shortfall", restoration.shortfall());
+                json.writeStringProperty("backup", place.toString());
+                json.writeStringProperty("cluster", cluster);
+                json.writeNumberProperty("slot", restoration.slot());
+                json.writeStringProperty("time", restoration.time().toString());
+                json.writeBooleanProperty("complete", restoration.shortfall().isEmpty());
+                json.writeStringProperty("shortfall", restoration.shortfall());
                 Output.writeTexts(json, "warnings", restoration.warnings());
                 RestoredGroups.write(json, restoration);
                 json.writeEndObject();

@@ -1,12 +1,11 @@
 package dev.multipaxos.tools;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import dev.multipaxos.operator.Restoration;
 import dev.multipaxos.operator.RestoredGroup;
 import dev.multipaxos.operator.format.GroupNames;
-import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
+import tools.jackson.core.JsonGenerator;
 
 /** Prints the outcome for each group when hosts are restored from a backup or recovered from surviving directories. */
 final class RestoredGroups {
@@ -42,21 +41,21 @@ final class RestoredGroups {
     }
 
     /** Adds the JSON fields that describe the groups. Adds nothing for standalone nodes. */
-    static void write(JsonGenerator json, Restoration restoration) throws IOException {
+    static void write(JsonGenerator json, Restoration restoration) {
         if (!restoration.isOfHosts()) {
             return;
         }
-        json.writeBooleanField("consistent", restoration.isConsistent());
-        json.writeStringField("inconsistency", restoration.inconsistency());
-        json.writeArrayFieldStart("groups");
+        json.writeBooleanProperty("consistent", restoration.isConsistent());
+        json.writeStringProperty("inconsistency", restoration.inconsistency());
+        json.writeArrayPropertyStart("groups");
         for (RestoredGroup group : restoration.groups()) {
             json.writeStartObject();
-            json.writeStringField("name", group.name());
-            json.writeStringField("type", group.type());
-            json.writeStringField("state", group.state().name());
-            json.writeNumberField("slot", group.slot());
-            json.writeStringField("time", group.time().toString());
-            json.writeStringField("remark", group.remark());
+            json.writeStringProperty("name", group.name());
+            json.writeStringProperty("type", group.type());
+            json.writeStringProperty("state", group.state().name());
+            json.writeNumberProperty("slot", group.slot());
+            json.writeStringProperty("time", group.time().toString());
+            json.writeStringProperty("remark", group.remark());
             json.writeEndObject();
         }
         json.writeEndArray();

@@ -105,8 +105,8 @@ final class RotateKeysCommand implements Callable<Integer> {
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
-                json.writeNumberField("member", member);
-                json.writeStringField("currentKey", status.currentKey());
+                json.writeNumberProperty("member", member);
+                json.writeStringProperty("currentKey", status.currentKey());
                 json.writeEndObject();
             });
         } else {

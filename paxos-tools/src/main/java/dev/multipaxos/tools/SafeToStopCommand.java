@@ -1,6 +1,5 @@
 package dev.multipaxos.tools;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import dev.multipaxos.StopSafety;
 import dev.multipaxos.operator.ClusterSurvey;
 import java.io.IOException;
@@ -14,6 +13,7 @@ import java.util.function.IntPredicate;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
+import tools.jackson.core.JsonGenerator;
 
 /** {@code paxos safe-to-stop}. */
 @Command(
@@ -89,7 +89,7 @@ final class SafeToStopCommand implements Callable<Integer> {
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
-                json.writeBooleanField("safe", unsafe.isEmpty());
+                json.writeBooleanProperty("safe", unsafe.isEmpty());
                 write(json, "unsafe", unsafe);
                 write(json, "unavailable", unavailable);
                 json.writeEndObject();
@@ -118,12 +118,12 @@ final class SafeToStopCommand implements Callable<Integer> {
         return unsafe;
     }
 
-    private static void write(JsonGenerator json, String name, Map<Integer, String> reasons) throws IOException {
-        json.writeArrayFieldStart(name);
+    private static void write(JsonGenerator json, String name, Map<Integer, String> reasons) {
+        json.writeArrayPropertyStart(name);
         for (Map.Entry<Integer, String> each : reasons.entrySet()) {
             json.writeStartObject();
-            json.writeNumberField("id", each.getKey());
-            json.writeStringField("reason", each.getValue());
+            json.writeNumberProperty("id", each.getKey());
+            json.writeStringProperty("reason", each.getValue());
             json.writeEndObject();
         }
         json.writeEndArray();

@@ -129,18 +129,18 @@ final class SnapshotCommand implements Callable<Integer> {
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
-                json.writeNumberField("member", host);
-                json.writeNumberField("slot", catalogSlot);
-                json.writeNumberField("groups", taken);
-                json.writeArrayFieldStart("failed");
+                json.writeNumberProperty("member", host);
+                json.writeNumberProperty("slot", catalogSlot);
+                json.writeNumberProperty("groups", taken);
+                json.writeArrayPropertyStart("failed");
                 for (Map.Entry<String, String> failure : failures.entrySet()) {
                     json.writeStartObject();
-                    json.writeStringField("group", failure.getKey());
-                    json.writeStringField("reason", failure.getValue());
+                    json.writeStringProperty("group", failure.getKey());
+                    json.writeStringProperty("reason", failure.getValue());
                     json.writeEndObject();
                 }
                 json.writeEndArray();
-                json.writeBooleanField("complete", listing.complete() && failures.isEmpty());
+                json.writeBooleanProperty("complete", listing.complete() && failures.isEmpty());
                 json.writeEndObject();
             });
         } else {
@@ -158,8 +158,8 @@ final class SnapshotCommand implements Callable<Integer> {
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
-                json.writeNumberField("member", target.id(member));
-                json.writeNumberField("slot", slot);
+                json.writeNumberProperty("member", target.id(member));
+                json.writeNumberProperty("slot", slot);
                 json.writeEndObject();
             });
         } else {

@@ -1,6 +1,5 @@
 package dev.multipaxos.tools;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import dev.multipaxos.HostStatus;
 import dev.multipaxos.NodeHealth;
 import dev.multipaxos.NodeHealth.Problem;
@@ -24,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import tools.jackson.core.JsonGenerator;
 
 /** {@code paxos status}. */
 @Command(
@@ -129,7 +129,7 @@ final class StatusCommand implements Callable<Integer> {
             output.json(json -> {
                 json.writeStartObject();
                 writeMembers(json, target::id, hosts.catalog(), hosts.statuses());
-                json.writeBooleanField("whole", hosts.isHealthy());
+                json.writeBooleanProperty("whole", hosts.isHealthy());
                 write(json, "groupsWithProblems", unhealthy);
                 json.writeEndObject();
             });
@@ -158,8 +158,8 @@ final class StatusCommand implements Callable<Integer> {
             output.json(json -> {
                 json.writeStartObject();
                 write(json, "groups", table.rows());
-                json.writeBooleanField("complete", table.isComplete());
-                json.writeBooleanField("whole", isHealthy);
+                json.writeBooleanProperty("complete", table.isComplete());
+                json.writeBooleanProperty("whole", isHealthy);
                 json.writeEndObject();
             });
         } else {
@@ -181,19 +181,18 @@ final class StatusCommand implements Callable<Integer> {
      * Writes the status of standalone nodes or of one group. {@code ids} maps member ids to the ids that users know,
      * which for a group are host ids.
      */
-    static void write(JsonGenerator json, @Nullable String group, IntUnaryOperator ids, ClusterSurvey survey)
-            throws IOException {
+    static void write(JsonGenerator json, @Nullable String group, IntUnaryOperator ids, ClusterSurvey survey) {
         json.writeStartObject();
         if (group != null) {
-            json.writeStringField("group", group);
+            json.writeStringProperty("group", group);
         }
         writeMembers(json, ids, survey, Map.of());
-        json.writeBooleanField("whole", Surveys.isHealthy(survey));
+        json.writeBooleanProperty("whole", Surveys.isHealthy(survey));
         json.writeEndObject();
     }
 
-    private static void write(JsonGenerator json, String name, List<GroupTable.Row> rows) throws IOException {
-        json.writeArrayFieldStart(name);
+    private static void write(JsonGenerator json, String name, List<GroupTable.Row> rows) {
+        json.writeArrayPropertyStart(name);
         for (GroupTable.Row row : rows) {
             row.write(json);
         }
@@ -201,94 +200,92 @@ final class StatusCommand implements Callable<Integer> {
     }
 
     private static void writeMembers(
-            JsonGenerator json, IntUnaryOperator ids, ClusterSurvey survey, Map<Integer, HostStatus> hosts)
-            throws IOException {
-        json.writeArrayFieldStart("members");
+            JsonGenerator json, IntUnaryOperator ids, ClusterSurvey survey, Map<Integer, HostStatus> hosts) {
+        json.writeArrayPropertyStart("members");
         for (ClusterSurvey.Entry member : survey.members()) {
             json.writeStartObject();
-            json.writeNumberField("id", ids.applyAsInt(member.id()));
-            json.writeStringField("address", member.reachedAt());
+            json.writeNumberProperty("id", ids.applyAsInt(member.id()));
+            json.writeStringProperty("address", member.reachedAt());
             NodeStatus status = member.status();
             HostStatus host = hosts.get(member.id());
-            json.writeBooleanField("answers", status != null);
+            json.writeBooleanProperty("answers", status != null);
             if (status == null) {
-                json.writeStringField("trouble", member.failure());
+                json.writeStringProperty("trouble", member.failure());
             } else {
                 write(json, ids, status, host == null ? status.health() : host.health());
             }
             if (host != null) {
-                json.writeNumberField("groups", host.groups());
-                json.writeNumberField("leadingGroups", host.leading());
-                json.writeNumberField("quiescentGroups", host.resting());
-                json.writeNumberField("movingGroups", host.moving());
-                json.writeNumberField("stoppedGroups", host.stopped());
-                json.writeNumberField("leaderlessGroups", host.leaderless());
+                json.writeNumberProperty("groups", host.groups());
+                json.writeNumberProperty("leadingGroups", host.leading());
+                json.writeNumberProperty("quiescentGroups", host.resting());
+                json.writeNumberProperty("movingGroups", host.moving());
+                json.writeNumberProperty("stoppedGroups", host.stopped());
+                json.writeNumberProperty("leaderlessGroups", host.leaderless());
             }
             json.writeEndObject();
         }
         json.writeEndArray();
-        json.writeNumberField("leader", ids.applyAsInt(survey.leader()));
-        json.writeBooleanField("settled", survey.settled());
+        json.writeNumberProperty("leader", ids.applyAsInt(survey.leader()));
+        json.writeBooleanProperty("settled", survey.settled());
     }
 
-    private static void write(JsonGenerator json, IntUnaryOperator ids, NodeStatus status, NodeHealth health)
-            throws IOException {
-        json.writeStringField("role", status.role().name().toLowerCase(Locale.ROOT));
-        json.writeNumberField("leader", ids.applyAsInt(status.leader()));
-        json.writeBooleanField("ready", health.isReady());
-        json.writeArrayFieldStart("problems");
+    private static void write(JsonGenerator json, IntUnaryOperator ids, NodeStatus status, NodeHealth health) {
+        json.writeStringProperty("role", status.role().name().toLowerCase(Locale.ROOT));
+        json.writeNumberProperty("leader", ids.applyAsInt(status.leader()));
+        json.writeBooleanProperty("ready", health.isReady());
+        json.writeArrayPropertyStart("problems");
         for (Problem problem : health.problems()) {
             json.writeStartObject();
-            json.writeStringField("reason", problem.reason().name());
-            json.writeStringField("what", problem.what());
-            json.writeStringField("advice", problem.advice());
+            json.writeStringProperty("reason", problem.reason().name());
+            json.writeStringProperty("what", problem.what());
+            json.writeStringProperty("advice", problem.advice());
             json.writeEndObject();
         }
         json.writeEndArray();
-        json.writeNumberField("executedSlot", status.log().executedSlot());
-        json.writeNumberField("knownUpToSlot", status.log().knownUpTo());
-        json.writeBooleanField("rebuilding", status.log().rebuilding());
-        json.writeNumberField("snapshotSlot", status.snapshot().slot());
+        json.writeNumberProperty("executedSlot", status.log().executedSlot());
+        json.writeNumberProperty("knownUpToSlot", status.log().knownUpTo());
+        json.writeBooleanProperty("rebuilding", status.log().rebuilding());
+        json.writeNumberProperty("snapshotSlot", status.snapshot().slot());
         Instant taken = status.snapshot().time();
         if (taken != null) {
-            json.writeStringField("snapshotTime", taken.toString());
+            json.writeStringProperty("snapshotTime", taken.toString());
         }
-        json.writeStringField("disk", status.storage().disk().level().name());
-        json.writeNumberField("diskUsableBytes", status.storage().disk().usableBytes());
-        json.writeNumberField("pendingCalls", status.load().pendingCalls());
-        json.writeNumberField("memoryBytes", status.load().memoryBytes());
-        json.writeArrayFieldStart("connected");
+        json.writeStringProperty("disk", status.storage().disk().level().name());
+        json.writeNumberProperty("diskUsableBytes", status.storage().disk().usableBytes());
+        json.writeNumberProperty("pendingCalls", status.load().pendingCalls());
+        json.writeNumberProperty("memoryBytes", status.load().memoryBytes());
+        json.writeArrayPropertyStart("connected");
         for (int peer : status.peers().connected()) {
             json.writeNumber(ids.applyAsInt(peer));
         }
         json.writeEndArray();
-        json.writeNumberField("lagMillis", status.log().lag().toMillis());
+        json.writeNumberProperty("lagMillis", status.log().lag().toMillis());
         write(json, ids, status.peers());
-        json.writeNumberField("version", status.membership().ownVersion());
+        json.writeNumberProperty("version", status.membership().ownVersion());
         if (!status.security().equals(SecurityStatus.NONE)) {
             write(json, status.security());
         }
     }
 
-    private static void write(JsonGenerator json, IntUnaryOperator ids, NodeStatus.Peers peers) throws IOException {
-        json.writeArrayFieldStart("peers");
+    private static void write(JsonGenerator json, IntUnaryOperator ids, NodeStatus.Peers peers) {
+        json.writeArrayPropertyStart("peers");
         for (Map.Entry<Integer, Duration> peer : peers.roundTrips().entrySet()) {
             json.writeStartObject();
-            json.writeNumberField("id", ids.applyAsInt(peer.getKey()));
-            json.writeNumberField("roundTripMillis", millis(peer.getValue()));
+            json.writeNumberProperty("id", ids.applyAsInt(peer.getKey()));
+            json.writeNumberProperty("roundTripMillis", millis(peer.getValue()));
             Duration lag = peers.lags().get(peer.getKey());
             if (lag != null) {
-                json.writeNumberField("lagMillis", lag.toMillis());
+                json.writeNumberProperty("lagMillis", lag.toMillis());
             }
             json.writeEndObject();
         }
         json.writeEndArray();
-        json.writeArrayFieldStart("slowdowns");
+        json.writeArrayPropertyStart("slowdowns");
         for (Slowdown slowdown : peers.slowdowns()) {
             json.writeStartObject();
-            json.writeNumberField("member", slowdown.member());
-            json.writeStringField("cause", slowdown.cause().name());
-            json.writeStringField("detail", slowdown.detail());
+            json.writeNumberProperty("member", slowdown.member());
+            json.writeStringProperty("cause", slowdown.cause().name());
+            json.writeStringProperty("detail", slowdown.detail());
             json.writeEndObject();
         }
         json.writeEndArray();
@@ -298,16 +295,16 @@ final class StatusCommand implements Callable<Integer> {
         return Math.round(time.toNanos() / 1e3) / 1e3;
     }
 
-    private static void write(JsonGenerator json, SecurityStatus security) throws IOException {
+    private static void write(JsonGenerator json, SecurityStatus security) {
         Instant expiry = security.certificateExpiry();
         if (expiry != null) {
-            json.writeStringField("certificateExpiry", expiry.toString());
+            json.writeStringProperty("certificateExpiry", expiry.toString());
         }
         EncryptionStatus encryption = security.encryption();
-        json.writeStringField("currentKey", encryption.currentKey());
-        json.writeNumberField("unencryptedFiles", encryption.unencryptedFiles());
-        json.writeNumberField("oldKeyFiles", encryption.oldKeyFiles());
+        json.writeStringProperty("currentKey", encryption.currentKey());
+        json.writeNumberProperty("unencryptedFiles", encryption.unencryptedFiles());
+        json.writeNumberProperty("oldKeyFiles", encryption.oldKeyFiles());
         Output.writeTexts(json, "neededKeys", encryption.neededKeys());
-        json.writeBooleanField("rotationFinished", encryption.isRotationFinished());
+        json.writeBooleanProperty("rotationFinished", encryption.isRotationFinished());
     }
 }

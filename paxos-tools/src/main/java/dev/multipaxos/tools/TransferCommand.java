@@ -101,7 +101,7 @@ final class TransferCommand implements Callable<Integer> {
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
-                json.writeNumberField("leader", target.id(leader));
+                json.writeNumberProperty("leader", target.id(leader));
                 json.writeEndObject();
             });
         } else {
@@ -144,9 +144,9 @@ final class TransferCommand implements Callable<Integer> {
         if (output.isJson()) {
             output.json(json -> {
                 json.writeStartObject();
-                json.writeNumberField("host", host);
-                json.writeNumberField("leadingGroups", leading);
-                json.writeBooleanField("leadsCatalog", leadsCatalog);
+                json.writeNumberProperty("host", host);
+                json.writeNumberProperty("leadingGroups", leading);
+                json.writeBooleanProperty("leadsCatalog", leadsCatalog);
                 json.writeEndObject();
             });
         } else if (isDone) {

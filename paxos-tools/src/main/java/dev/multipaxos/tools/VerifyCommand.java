@@ -49,12 +49,12 @@ final class VerifyCommand extends DirectoryCommand {
         if (output().isJson()) {
             output().json(json -> {
                 json.writeStartObject();
-                json.writeBooleanField("whole", whole);
-                json.writeNumberField("segments", summary.segments().size());
-                json.writeNumberField("batches", summary.batches());
-                json.writeNumberField("records", summary.records());
-                json.writeNumberField("snapshots", summary.snapshots().size());
-                json.writeNumberField("unfinishedBytes", summary.tail());
+                json.writeBooleanProperty("whole", whole);
+                json.writeNumberProperty("segments", summary.segments().size());
+                json.writeNumberProperty("batches", summary.batches());
+                json.writeNumberProperty("records", summary.records());
+                json.writeNumberProperty("snapshots", summary.snapshots().size());
+                json.writeNumberProperty("unfinishedBytes", summary.tail());
                 Damage.write(json, summary.damage());
                 json.writeEndObject();
             });

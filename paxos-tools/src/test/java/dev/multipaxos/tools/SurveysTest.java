@@ -2,8 +2,6 @@ package dev.multipaxos.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.NodeStatus.Role;
 import dev.multipaxos.NodeStatusBuilder;
@@ -14,6 +12,9 @@ import java.io.StringWriter;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.json.JsonFactory;
 
 /** Tests how the responses of the members are combined into a cluster status. */
 class SurveysTest {
@@ -65,7 +66,7 @@ class SurveysTest {
     void the_json_status_keeps_its_field_names() throws IOException {
         ClusterSurvey survey = of(responding(1, follower(1, 2)), silent(2, "it \"sleeps\""));
         StringWriter out = new StringWriter();
-        try (JsonGenerator json = new JsonFactory().createGenerator(out)) {
+        try (JsonGenerator json = new JsonFactory().createGenerator(ObjectWriteContext.empty(), out)) {
             StatusCommand.write(json, null, id -> id, survey);
         }
         String expected = """

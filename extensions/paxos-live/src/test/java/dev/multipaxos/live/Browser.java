@@ -2,8 +2,6 @@ package dev.multipaxos.live;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.multipaxos.fixtures.ChildProcess;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Launcher;
@@ -31,6 +29,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** A headless Chromium, driven through the DevTools protocol. It is not thread-safe. */
 final class Browser implements AutoCloseable {
@@ -167,10 +167,10 @@ final class Browser implements AutoCloseable {
     Tab open(URI page, int width, boolean dark) {
         String target = ask("", "Target.createTarget", Map.of("url", "about:blank"))
                 .get("targetId")
-                .asText();
+                .asString();
         String session = ask("", "Target.attachToTarget", Map.of("targetId", target, "flatten", true))
                 .get("sessionId")
-                .asText();
+                .asString();
         Tab tab = new Tab(session, width);
         tab.size(900);
         ask(
@@ -203,7 +203,7 @@ final class Browser implements AutoCloseable {
             return ask(session, "Runtime.evaluate", Map.of("expression", "String(" + expression + ")"))
                     .get("result")
                     .path("value")
-                    .asText();
+                    .asString();
         }
 
         /**
@@ -236,7 +236,7 @@ final class Browser implements AutoCloseable {
             return Base64.getDecoder()
                     .decode(ask(session, "Page.captureScreenshot", Map.of("format", "png"))
                             .get("data")
-                            .asText());
+                            .asString());
         }
     }
 

@@ -3,8 +3,6 @@ package dev.multipaxos.live;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.multipaxos.fixtures.Cluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -18,6 +16,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** Tests the page and the health endpoints of hosts. */
 @Timeout(180)
@@ -62,8 +62,8 @@ class HostPageTest {
             Cluster.await(() -> reports(page, new GroupQuery("", "z" + MARKUP)).stream()
                     .filter(host -> host.get("matches").asInt() == 61
                             && host.get("rows").size() == 50)
-                    .filter(host -> host.at("/rows/0/name").asText().equals("z" + MARKUP))
-                    .anyMatch(host -> host.at("/detail/failure").asText().contains("cannot be decremented")));
+                    .filter(host -> host.at("/rows/0/name").asString().equals("z" + MARKUP))
+                    .anyMatch(host -> host.at("/detail/failure").asString().contains("cannot be decremented")));
             Cluster.await(() -> reports(page, new GroupQuery("CUSTOMER-5", "customer-7")).stream()
                             .filter(host -> host.get("matches").asInt() == 11
                                     && host.at("/detail/executedSlot").asInt() > 0)

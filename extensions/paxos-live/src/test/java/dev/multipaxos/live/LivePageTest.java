@@ -4,8 +4,6 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.multipaxos.LogSlot;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.fixtures.Cluster;
@@ -19,6 +17,8 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 @Timeout(120)
 class LivePageTest {
@@ -80,8 +80,8 @@ class LivePageTest {
             PaxosNode<Long, Long> leader = cluster.node(1);
             leader.propose(5L).join();
             JsonNode member = json(page.address(), "/member");
-            assertThat(member.get("role").asText()).isEqualTo("LEADER");
-            assertThat(member.get("ballot").asText())
+            assertThat(member.get("role").asString()).isEqualTo("LEADER");
+            assertThat(member.get("ballot").asString())
                     .isEqualTo(leader.status().ballot().toString());
             assertThat(member.get("members").toString()).isEqualTo("[1,2,3]");
             assertThat(member.get("events").toString())
@@ -99,7 +99,7 @@ class LivePageTest {
             String name = "Cluster \"" + cluster.node(1).status().membership().cluster() + "\": ";
             try (LivePage watcher = LivePage.ofMembers("0", own.address().getAuthority())) {
                 awaitHeadline(watcher, name + "serving, failure tolerance unknown (at most 1)");
-                assertThat(json(own.address(), "/verdict").at("/addresses/3").asText())
+                assertThat(json(own.address(), "/verdict").at("/addresses/3").asString())
                         .isEqualTo(cluster.address(3));
                 own.close();
                 awaitHeadline(watcher, name + "not responding");
@@ -110,8 +110,8 @@ class LivePageTest {
     }
 
     private static void awaitHeadline(LivePage page, String headline) {
-        Cluster.await(
-                () -> json(page.address(), "/verdict").get("headline").asText().equals(headline));
+        Cluster.await(() ->
+                json(page.address(), "/verdict").get("headline").asString().equals(headline));
     }
 
     @Test
@@ -142,13 +142,13 @@ class LivePageTest {
                 assertThat(all).hasSize(3);
                 List<Integer> nodes = new ArrayList<>();
                 all.forEach(one ->
-                        nodes.add(read(one.get("said").asText()).get("node").asInt()));
+                        nodes.add(read(one.get("said").asString()).get("node").asInt()));
                 assertThat(nodes).containsExactly(1, 2, 3);
                 assertThat(json(watcher.address(), "/cluster")).hasSize(1);
                 third.close();
                 JsonNode last = json(first.address(), "/cluster").get(2);
-                assertThat(last.get("said").asText()).isEmpty();
-                assertThat(last.get("problem").asText()).isNotEmpty();
+                assertThat(last.get("said").asString()).isEmpty();
+                assertThat(last.get("problem").asString()).isNotEmpty();
             }
         }
     }
@@ -165,7 +165,7 @@ class LivePageTest {
                 Cluster.await(() -> json(watcher.address(), "/cluster")
                         .get(0)
                         .get("said")
-                        .asText()
+                        .asString()
                         .contains("\"node\":2"));
             }
         }

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Membership;
@@ -33,6 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Tests the dashboard and the alerts against three hosts and a real Prometheus. Also uses promtool to run the unit
@@ -95,7 +95,7 @@ class HostPrometheusTest {
 
     private static boolean hasNumber(JsonNode series) {
         return series.findValues("value").stream()
-                .anyMatch(value -> !value.get(1).textValue().equals("NaN"));
+                .anyMatch(value -> !value.get(1).stringValue().equals("NaN"));
     }
 
     /**

@@ -3,8 +3,6 @@ package dev.multipaxos.micrometer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.multipaxos.fixtures.ChildProcess;
 import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.fixtures.Ports;
@@ -21,6 +19,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** A Prometheus process for one test. It scrapes the given local ports every second. */
 final class Prometheus implements AutoCloseable {

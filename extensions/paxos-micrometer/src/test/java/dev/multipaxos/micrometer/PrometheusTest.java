@@ -3,8 +3,6 @@ package dev.multipaxos.micrometer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosNode;
@@ -23,6 +21,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** Runs the queries of the dashboard and the alerts against a real Prometheus. */
 @Timeout(300)
@@ -39,7 +39,7 @@ class PrometheusTest {
         JsonNode board =
                 new ObjectMapper().readTree(FILES.resolve("dashboard.json").toFile());
         for (JsonNode query : board.findValues("expr")) {
-            queries.add(query.textValue()
+            queries.add(query.stringValue()
                     .replace("$__rate_interval", "20s")
                     .replace("$job", "sums")
                     .replace("$group", ".*"));
@@ -78,7 +78,7 @@ class PrometheusTest {
     private static boolean hasNumbers(JsonNode series) {
         boolean all = !series.isEmpty();
         for (JsonNode each : series) {
-            all &= !each.get("value").get(1).textValue().equals("NaN");
+            all &= !each.get("value").get(1).stringValue().equals("NaN");
         }
         return all;
     }
@@ -113,7 +113,7 @@ class PrometheusTest {
                     cluster.node(1).propose(1L).join();
                 }
                 for (JsonNode rule : prometheus.ask("/api/v1/rules").findValue("rules")) {
-                    assertThat(rule.get("health").textValue()).as("%s", rule).isEqualTo("ok");
+                    assertThat(rule.get("health").stringValue()).as("%s", rule).isEqualTo("ok");
                 }
             }
         } finally {
@@ -124,8 +124,8 @@ class PrometheusTest {
     private static Set<String> firing(Prometheus prometheus) throws IOException {
         Set<String> names = new LinkedHashSet<>();
         for (JsonNode alert : prometheus.ask("/api/v1/alerts").get("alerts")) {
-            if (alert.get("state").textValue().equals("firing")) {
-                names.add(alert.get("labels").get("alertname").textValue());
+            if (alert.get("state").stringValue().equals("firing")) {
+                names.add(alert.get("labels").get("alertname").stringValue());
             }
         }
         return names;

@@ -2,21 +2,18 @@ package dev.multipaxos.micrometer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.SnapshotTransfer;
 import dev.multipaxos.StopSafety;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.spi.DiskSpace;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * Checks that applications can serialise the status types with Jackson. The test is in this module because Jackson is
@@ -53,10 +50,7 @@ class StatusJsonTest {
             List<Integer> awaitedFounders,
             @Nullable Throwable failure) {}
 
-    private final ObjectMapper mapper = new ObjectMapper()
-            .registerModule(new SimpleModule()
-                    .addSerializer(Instant.class, ToStringSerializer.instance)
-                    .addSerializer(Duration.class, ToStringSerializer.instance));
+    private final ObjectMapper mapper = new ObjectMapper();
 
     @Test
     @SuppressWarnings("deprecation") // Calls the constructor of the earlier record.
@@ -127,8 +121,8 @@ class StatusJsonTest {
         NodeStatus status =
                 NodeStatus.builder().members(List.of(1), true).quorums(1, 1).build();
 
-        assertThat(json(status.health()).at("/problems/0/reason").asText()).isEqualTo("NO_LEADER");
-        assertThat(json(StopSafety.of(List.of(status))).at("/unsafe/1").asText())
+        assertThat(json(status.health()).at("/problems/0/reason").asString()).isEqualTo("NO_LEADER");
+        assertThat(json(StopSafety.of(List.of(status))).at("/unsafe/1").asString())
                 .contains("quorum");
     }
 
@@ -141,7 +135,7 @@ class StatusJsonTest {
                             .at("/security/encryption/rotationFinished")
                             .asBoolean())
                     .isTrue();
-            assertThat(json(host.groups()).at("/0/name").asText()).isEqualTo("alice");
+            assertThat(json(host.groups()).at("/0/name").asString()).isEqualTo("alice");
         }
     }
 

@@ -1,4 +1,4 @@
-/** Runs a node, a host or a SQL database in Spring Boot 3 or 4. */
+/** Runs a node, a host or a SQL database in Spring Boot 3.5 or 4. */
 @NullMarked
 package dev.multipaxos.spring;
 

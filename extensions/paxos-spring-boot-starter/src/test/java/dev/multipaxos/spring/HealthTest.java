@@ -11,27 +11,29 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.springframework.boot.actuate.health.Health;
-import org.springframework.boot.actuate.health.HealthIndicator;
-import org.springframework.boot.actuate.health.Status;
-import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationContext;
+import org.springframework.test.util.ReflectionTestUtils;
 
-/** Tests the component of Spring Boot 3. The example's test also runs with Spring Boot 4. */
+/** Tests the health component of whichever version of Spring Boot is on the class path. */
 class HealthTest {
-    private final ApplicationContextRunner application = oneMember()
-            .withClassLoader(new FilteredClassLoader("org.springframework.boot.health"))
-            .withBean(Counter.class);
+    private static final String COMPONENT = "multipaxosHealthIndicator";
+
+    private final ApplicationContextRunner application = oneMember().withBean(Counter.class);
+
+    /** {@return the status and its details} The two versions of Spring Boot have no health type in common. */
+    private static String health(ApplicationContext context) {
+        Object health = ReflectionTestUtils.invokeMethod(context.getBean(COMPONENT), "health");
+        return String.valueOf(health);
+    }
 
     @Test
     void aMemberIsUpUntilItStopsAndThenGivesTheReason() {
         application.run(context -> {
-            HealthIndicator indicator = context.getBean("multipaxosHealthIndicator", HealthIndicator.class);
-            WAIT.until(() -> indicator.health().getStatus().equals(Status.UP));
+            WAIT.until(() -> health(context).startsWith("UP "));
             var unused = node(context).propose(-1L);
-            WAIT.until(() -> indicator.health().getStatus().equals(Status.DOWN));
-            assertThat(indicator.health().getDetails().toString())
-                    .contains("reason=STOPPED", "the counter cannot be decremented", "advice=");
+            WAIT.until(() -> health(context).startsWith("DOWN "));
+            assertThat(health(context)).contains("reason=STOPPED", "the counter cannot be decremented", "advice=");
         });
     }
 
@@ -42,17 +44,13 @@ class HealthTest {
                 .withPropertyValues(
                         "multipaxos.members=1=" + addresses.get(0) + ",2=" + addresses.get(1),
                         "multipaxos.directory=" + directory)
-                .run(context -> {
-                    Health health = context.getBean(HealthIndicator.class).health();
-                    assertThat(health.getStatus()).isEqualTo(Status.OUT_OF_SERVICE);
-                    assertThat(health.getDetails()).containsKey("problems");
-                });
+                .run(context -> assertThat(health(context)).startsWith("OUT_OF_SERVICE {problems="));
     }
 
     @Test
     void theComponentCanBeDisabled() {
         application
                 .withPropertyValues("management.health.multipaxos.enabled=false")
-                .run(context -> assertThat(context).doesNotHaveBean(HealthIndicator.class));
+                .run(context -> assertThat(context).doesNotHaveBean(COMPONENT));
     }
 }

@@ -24,6 +24,7 @@ public final class LintCompiler extends JavacCompiler {
 
     private static final List<String> OPTIONS = List.of(
             "-XDcompilePolicy=simple",
+            "-XDaddTypeAnnotationsToSymbol=true",
             "--should-stop=ifError=FLOW",
             "-XepDisableWarningsInGeneratedCode",
             "-XepExcludedPaths:.*/generated-sources/.*",

@@ -61,7 +61,8 @@ class LibrariesTest {
         String file = type.getName().replace('.', '/') + ".class";
         String found = String.valueOf(type.getResource("/" + file));
         try {
-            return URI.create(found.substring(0, found.length() - file.length())).toURL();
+            return URI.create(found.substring(0, found.length() - file.length()))
+                    .toURL();
         } catch (MalformedURLException e) {
             throw new AssertionError(found, e);
         }

@@ -20,8 +20,6 @@ public class MapApplication {
      *     {@code application.properties} derives the data directory and the HTTP port from that id
      */
     public static void main(String[] args) {
-        // Spring Boot 3 selects Netty 4.1, whose use of sun.misc.Unsafe causes warnings on JDK 24 and later.
-        System.setProperty("io.netty.noUnsafe", "true");
         SpringApplication.run(MapApplication.class, args);
     }
 
