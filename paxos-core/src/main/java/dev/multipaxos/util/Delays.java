@@ -30,9 +30,12 @@ public final class Delays {
         return timer;
     }
 
-    /** Like {@link CompletableFuture#delayedExecutor(long, TimeUnit)}. */
+    /**
+     * Like {@link CompletableFuture#delayedExecutor(long, TimeUnit)}, but each task gets a virtual thread. The common
+     * pool has only two threads on a small machine, and the application may block both.
+     */
     public static Executor executor(long delay, TimeUnit unit) {
-        return executor(delay, unit, new CompletableFuture<>().defaultExecutor());
+        return executor(delay, unit, Thread::startVirtualThread);
     }
 
     /** Like {@link CompletableFuture#delayedExecutor(long, TimeUnit, Executor)}. */
