@@ -5,7 +5,7 @@ java="${JAVA_HOME:+$JAVA_HOME/bin/}java"
 write_classpath=org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath
 
 if ! command -v "$java" > /dev/null; then
-  echo "$program: java was not found: install JDK 17 or later, or set JAVA_HOME" >&2
+  echo "$program: java was not found: install JDK 25 or later, or set JAVA_HOME" >&2
   exit 2
 fi
 
@@ -22,7 +22,7 @@ build_first() {
     return
   fi
   if ! command -v mvn > /dev/null; then
-    echo "$program: the program must be built first, but mvn was not found: install Maven 3.8.7 or later" >&2
+    echo "$program: the program must be built first, but mvn was not found: install Maven 3.10 or later" >&2
     exit 2
   fi
   echo "$program: building the program (about a minute, and longer if Maven must download dependencies)" >&2

@@ -23,47 +23,25 @@ jobs:
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
+          # The last version is the default. JDK 17 builds the older previews.
           java-version: |
-            25
             17
+            25
           cache: maven
       # The script installs these packages itself only when it runs as root.
       - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends strace prometheus
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - uses: actions/setup-python@v6
         with:
           python-version: '3.13'
       - run: pip install -r docs/site/requirements.txt
-      - run: JAVA_HOME_17="$JAVA_HOME_17_X64" JAVA_HOME_25="$JAVA_HOME_25_X64" bash .ci/run all
+      - run: JAVA_HOME_17="$JAVA_HOME_17_X64" bash .ci/run all
       - if: failure()
         uses: actions/upload-artifact@v7
         with:
           name: reports-check
-          path: '**/target/*-reports'
-
-  jdk-25:
-    runs-on: ubuntu-latest
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v7
-        with:
-          fetch-depth: 0 # bin/earlier-version builds the older previews from the history.
-      - uses: actions/cache@v5
-        with:
-          path: testing/compatibility/src/test/earlier/*/*.jar
-          key: earlier-${{ hashFiles('testing/compatibility/src/test/earlier/releases.txt', 'bin/earlier-version') }}
-      - uses: actions/setup-java@v6
-        with:
-          distribution: temurin
-          java-version: |
-            17
-            25
-          cache: maven
-      - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends strace prometheus
-      - run: JAVA_HOME_17="$JAVA_HOME_17_X64" bash .ci/run jdk-25
-      - if: failure()
-        uses: actions/upload-artifact@v7
-        with:
-          name: reports-jdk-25
           path: '**/target/*-reports'
 
   default-build:
@@ -78,7 +56,7 @@ jobs:
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           cache: maven
       - run: mvn -B -ntp verify
       - if: failure()

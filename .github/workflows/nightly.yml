@@ -35,7 +35,10 @@ jobs:
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
-          java-version: 17
+          # The last version is the default. JDK 17 builds the older previews.
+          java-version: |
+            17
+            25
           cache: maven
       - if: matrix.step == 'tests'
         run: sudo apt-get update && sudo apt-get install -y --no-install-recommends strace prometheus
@@ -44,7 +47,7 @@ jobs:
       - if: matrix.step == 'windows'
         uses: mamba-org/setup-micromamba@v2
       # The step ends before the job does, so that its log is uploaded after a timeout too.
-      - run: bin/nightly ${{ matrix.step }}
+      - run: JAVA_HOME_17="$JAVA_HOME_17_X64" bin/nightly ${{ matrix.step }}
         timeout-minutes: 340
       - if: always()
         uses: actions/upload-artifact@v7

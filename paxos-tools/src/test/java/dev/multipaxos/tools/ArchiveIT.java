@@ -124,14 +124,14 @@ class ArchiveIT {
         String command = unpacked.resolve("bin/paxos").toString();
         Result without = run(directory, Map.of("JAVA_HOME", directory.toString()), command, "--help");
         assertThat(without.code()).isEqualTo(2);
-        assertThat(without.output()).contains(directory + "/bin/java does not run: install Java 17");
+        assertThat(without.output()).contains(directory + "/bin/java does not run: install Java 25");
 
         Path old = Files.createDirectories(directory.resolve("bin")).resolve("java");
         Files.writeString(old, "#!/bin/sh\necho 'java version \"1.8.0_392\"' >&2\n");
         assertThat(old.toFile().setExecutable(true)).isTrue();
         assertThat(run(directory, Map.of("JAVA_HOME", directory.toString()), command, "--help")
                         .output())
-                .contains("is Java 8: install Java 17");
+                .contains("is Java 8: install Java 25");
 
         Files.delete(unpacked.resolve("lib/paxos.jar"));
         assertThat(run(directory, Map.of(), command, "--help").output()).contains("paxos.jar is missing");
