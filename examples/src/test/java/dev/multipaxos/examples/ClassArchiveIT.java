@@ -16,7 +16,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
-import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -50,7 +49,6 @@ class ClassArchiveIT {
     }
 
     @Test
-    @EnabledForJreRange(minVersion = 25)
     void the_aot_cache_serves_one_version_of_the_application_and_the_next_one_starts_without_it() throws IOException {
         List<String> commands = commands("AOT cache");
         assertThat(commands).hasSize(2);

@@ -83,11 +83,4 @@ class StartupClassesIT {
         assertThat(loadedClasses(Members.class, directory))
                 .noneMatch(line -> line.startsWith("jdk.jfr.internal.MetadataRepository "));
     }
-
-    /** JDK 17 would keep the record's class, and with it the class loader of the closed application. */
-    @Test
-    void a_lone_member_links_no_generated_record_method(@TempDir Path directory) throws IOException {
-        assertThat(loadedClasses(LoneMember.class, directory))
-                .noneMatch(line -> line.startsWith("java.lang.runtime.ObjectMethods "));
-    }
 }

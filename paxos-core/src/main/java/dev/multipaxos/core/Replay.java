@@ -79,19 +79,19 @@ public final class Replay {
      * @throws InvariantViolation if it contradicts earlier records
      */
     public void record(Record record) {
-        if (record instanceof Record.Promised promise) {
-            promised = promised.max(promise.ballot());
-        } else if (record instanceof Record.Accepted vote) {
-            promised = promised.max(vote.ballot());
-            onAccepted(vote);
-        } else if (record instanceof Record.Chosen choice) {
-            onChosen(choice);
-        } else if (record instanceof Record.ChosenUpTo prefix) {
-            onChosenUpTo(prefix.slot());
-        } else if (record instanceof Record.Installed snapshot) {
-            snapshotCovered = Math.max(snapshotCovered, snapshot.slot());
-            forgetVotesUpTo(snapshot.slot());
-            onChosenUpTo(snapshot.slot());
+        switch (record) {
+            case Record.Promised promise -> promised = promised.max(promise.ballot());
+            case Record.Accepted vote -> {
+                promised = promised.max(vote.ballot());
+                onAccepted(vote);
+            }
+            case Record.Chosen choice -> onChosen(choice);
+            case Record.ChosenUpTo prefix -> onChosenUpTo(prefix.slot());
+            case Record.Installed snapshot -> {
+                snapshotCovered = Math.max(snapshotCovered, snapshot.slot());
+                forgetVotesUpTo(snapshot.slot());
+                onChosenUpTo(snapshot.slot());
+            }
         }
     }
 

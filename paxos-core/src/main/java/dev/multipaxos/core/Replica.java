@@ -232,62 +232,50 @@ public final class Replica {
      * @throws InvariantViolation if the input reveals a violated invariant
      */
     public void handle(Input input, Effects effects) {
-        if (input instanceof Input.Received received) {
-            if (members.admits(received.from(), received.storage())) {
-                received.message().deliverTo(receiver, received.from(), effects);
+        switch (input) {
+            case Input.Received received -> {
+                if (members.admits(received.from(), received.storage())) {
+                    received.message().deliverTo(receiver, received.from(), effects);
+                }
             }
-        } else if (input instanceof Input.Now time) {
-            lease.onNow(time.nanos());
-        } else if (input instanceof Input.Tick) {
-            campaign.onTick(effects);
-            quorumReads.onTick(effects);
-        } else if (input instanceof Input.Propose propose) {
-            if (openSlots() == 0) {
-                throw new IllegalStateException("no slot is open at node " + self + ", " + role());
+            case Input.Now time -> lease.onNow(time.nanos());
+            case Input.Tick _ -> {
+                campaign.onTick(effects);
+                quorumReads.onTick(effects);
             }
-            proposer.proposeFresh(propose.value(), effects);
-        } else if (input instanceof Input.Executed executed) {
-            long before = learner.executed();
-            learner.onExecuted(executed.slot());
-            compaction.onExecuted(before, effects);
-        } else if (input instanceof Input.MayLead permission) {
-            onMayLead(permission.may(), effects);
-        } else if (input instanceof Input.Met met) {
-            members.meet(met.node(), met.storage());
-        } else if (input instanceof Input.ResponseTime time) {
-            election.onResponseTime(time.ticks());
-        } else if (input instanceof Input.Read read) {
-            onRead(read.token(), effects);
-        } else if (input instanceof Input.QuorumRead read) {
-            quorumReads.onRead(read.token());
-        } else if (input instanceof Input.LogRead found) {
-            catchUp.reply(found.to(), found.fromSlot(), found.values(), effects);
-        } else if (input instanceof Input.Installed installed) {
-            onInstalled(installed, effects);
-        } else if (input instanceof Input.Snapshotted snapshot) {
-            compaction.onSnapshot(snapshot.upTo());
-        } else if (input instanceof Input.Change change) {
-            onChange(change);
-        } else if (input instanceof Input.HandOver wanted) {
-            if (election.phase() == Election.Phase.LEADING) {
-                leadershipTransfer.begin(wanted.to(), wanted.except());
+            case Input.Propose propose -> {
+                if (openSlots() == 0) {
+                    throw new IllegalStateException("no slot is open at node " + self + ", " + role());
+                }
+                proposer.proposeFresh(propose.value(), effects);
             }
-        } else if (input instanceof Input.AwaitLeases earlier) {
-            lease.onAwait(earlier.nanos());
-        } else if (input instanceof Input.MayGrantLeases permission) {
-            lease.onMayGrant(permission.nanosMax());
-        } else if (input instanceof Input.LeaderLost lost) {
-            campaign.onLeaderLost(lost.campaigns(), effects);
-        } else if (input instanceof Input.Shed) {
-            compaction.shed(effects);
-        } else if (input instanceof Input.Defer defer) {
-            defers = defer.defers();
-        } else if (input instanceof Input.Backfilling backfill) {
-            reconfiguration.onBackfilling(backfill.isCopying());
-        } else if (input instanceof Input.PromisePending pending) {
-            campaign.onPromisePending(pending.node());
-        } else if (input instanceof Input.CatchUpPending pending) {
-            campaign.onCatchUpPending(pending.node());
+            case Input.Executed executed -> {
+                long before = learner.executed();
+                learner.onExecuted(executed.slot());
+                compaction.onExecuted(before, effects);
+            }
+            case Input.MayLead permission -> onMayLead(permission.may(), effects);
+            case Input.Met met -> members.meet(met.node(), met.storage());
+            case Input.ResponseTime time -> election.onResponseTime(time.ticks());
+            case Input.Read read -> onRead(read.token(), effects);
+            case Input.QuorumRead read -> quorumReads.onRead(read.token());
+            case Input.LogRead found -> catchUp.reply(found.to(), found.fromSlot(), found.values(), effects);
+            case Input.Installed installed -> onInstalled(installed, effects);
+            case Input.Snapshotted snapshot -> compaction.onSnapshot(snapshot.upTo());
+            case Input.Change change -> onChange(change);
+            case Input.HandOver wanted -> {
+                if (election.phase() == Election.Phase.LEADING) {
+                    leadershipTransfer.begin(wanted.to(), wanted.except());
+                }
+            }
+            case Input.AwaitLeases earlier -> lease.onAwait(earlier.nanos());
+            case Input.MayGrantLeases permission -> lease.onMayGrant(permission.nanosMax());
+            case Input.LeaderLost lost -> campaign.onLeaderLost(lost.campaigns(), effects);
+            case Input.Shed _ -> compaction.shed(effects);
+            case Input.Defer defer -> defers = defer.defers();
+            case Input.Backfilling backfill -> reconfiguration.onBackfilling(backfill.isCopying());
+            case Input.PromisePending pending -> campaign.onPromisePending(pending.node());
+            case Input.CatchUpPending pending -> campaign.onCatchUpPending(pending.node());
         }
         learner.advance(effects);
     }

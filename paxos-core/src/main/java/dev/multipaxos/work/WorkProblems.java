@@ -1,6 +1,7 @@
 package dev.multipaxos.work;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,6 @@ public final class WorkProblems {
         if (problems.size() > SHOWN_MAX) {
             texts.add((problems.size() - SHOWN_MAX) + " more registrations of background work have problems");
         }
-        return List.copyOf(texts);
+        return Collections.unmodifiableList(texts);
     }
 }

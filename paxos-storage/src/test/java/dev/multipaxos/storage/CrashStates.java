@@ -155,6 +155,7 @@ public final class CrashStates {
         return parts;
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private boolean changes(Write write, int from, int to) {
         byte[] old = durable.getOrDefault(write.content(), write.content().first);
         return to > old.length

@@ -58,7 +58,7 @@ class SegmentReuseTest extends SmallSegments {
 
     private String last() {
         return segments().stream()
-                .max(Comparator.comparing(name -> header(name).logicalStart()))
+                .max(Comparator.comparingLong(name -> header(name).logicalStart()))
                 .orElseThrow();
     }
 

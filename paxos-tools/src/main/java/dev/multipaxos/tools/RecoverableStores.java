@@ -35,8 +35,7 @@ final class RecoverableStores implements SurvivingStores, Closeable {
 
     private record OpenRanges(long storageId, DiskRanges ranges) {}
 
-    private record Located(
-            @Override RangeStore.Open open, @Override Path storeDirectory) implements RangeStore, StoreReporter {}
+    private record Located(RangeStore.Open open, Path storeDirectory) implements RangeStore, StoreReporter {}
 
     private final List<Path> given;
     private final Map<Path, OpenRanges> rangeStores = new HashMap<>();

@@ -155,8 +155,6 @@ final class Browser implements AutoCloseable {
                     return answer.get("result");
                 }
             }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted", e);

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.multipaxos.fixtures.Cluster;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -40,19 +39,14 @@ class HostPageTest {
 
     /** {@return the reports of the hosts that responded in time} */
     private List<JsonNode> reports(LivePage page, GroupQuery query) {
-        try {
-            List<JsonNode> reports = new ArrayList<>();
-            for (String said : JSON.readTree(
-                            get(page, "/cluster" + query.encoded()).body())
-                    .findValuesAsText("said")) {
-                if (!said.isEmpty()) {
-                    reports.add(JSON.readTree(said));
-                }
+        List<JsonNode> reports = new ArrayList<>();
+        for (String said :
+                JSON.readTree(get(page, "/cluster" + query.encoded()).body()).findValuesAsString("said")) {
+            if (!said.isEmpty()) {
+                reports.add(JSON.readTree(said));
             }
-            return reports;
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
         }
+        return reports;
     }
 
     @Test

@@ -60,17 +60,13 @@ class LivePageTest {
         Cluster.await(() -> {
             JsonNode reports = json(page.address(), "/cluster");
             all.set(reports);
-            return !reports.findValuesAsText("said").contains("");
+            return !reports.findValuesAsString("said").contains("");
         });
         return requireNonNull(all.get());
     }
 
     private static JsonNode read(String json) {
-        try {
-            return new ObjectMapper().readTree(json);
-        } catch (IOException e) {
-            throw new UncheckedIOException(json, e);
-        }
+        return new ObjectMapper().readTree(json);
     }
 
     @Test
@@ -86,7 +82,7 @@ class LivePageTest {
             assertThat(member.get("members").toString()).isEqualTo("[1,2,3]");
             assertThat(member.get("events").toString())
                     .contains("node " + leader.status().node() + " leads at ballot");
-            assertThat(member.get("slots").findValuesAsText("state"))
+            assertThat(member.get("slots").findValuesAsString("state"))
                     .isNotEmpty()
                     .containsAnyOf("CHOSEN", "CLEARED");
         }
@@ -160,7 +156,7 @@ class LivePageTest {
             assertThat(json(member.address(), "/member").get("node").asInt()).isEqualTo(2);
             String name = "orders_db_2.localhost:" + member.address().getPort();
             try (LivePage watcher = LivePage.ofMembers("0", name)) {
-                assertThat(json(watcher.address(), "/cluster").findValuesAsText("page"))
+                assertThat(json(watcher.address(), "/cluster").findValuesAsString("page"))
                         .containsExactly(name);
                 Cluster.await(() -> json(watcher.address(), "/cluster")
                         .get(0)
@@ -206,7 +202,7 @@ class LivePageTest {
     }
 
     private static List<String> events(LivePage page) {
-        return json(page.address(), "/member").get("events").findValuesAsText("what");
+        return json(page.address(), "/member").get("events").findValuesAsString("what");
     }
 
     @Test

@@ -157,6 +157,7 @@ final class MeterSet {
     }
 
     /** Removes one meter of this set from the registry, unless another node's meter has replaced it. */
+    @SuppressWarnings("ReferenceEquality")
     synchronized void remove(Meter meter) {
         if (ours.remove(meter) && registry.getMeters().stream().anyMatch(there -> there == meter)) {
             registry.remove(meter);

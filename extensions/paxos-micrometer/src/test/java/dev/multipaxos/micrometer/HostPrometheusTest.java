@@ -104,7 +104,7 @@ class HostPrometheusTest {
      */
     private static Set<String> active(Prometheus prometheus) {
         try {
-            Set<String> names = new TreeSet<>(prometheus.ask("/api/v1/alerts").findValuesAsText("alertname"));
+            Set<String> names = new TreeSet<>(prometheus.ask("/api/v1/alerts").findValuesAsString("alertname"));
             names.remove("PaxosSlowDisk");
             return names;
         } catch (IOException e) {
@@ -146,7 +146,7 @@ class HostPrometheusTest {
             hosts.get(1).close();
             Cluster.await(() -> active(prometheus).containsAll(Set.of("PaxosCatalogNoLeader", "PaxosNotReady")));
             assertThat(active(prometheus)).doesNotContain("PaxosNoLeader", "PaxosNodeFailed");
-            assertThat(prometheus.ask("/api/v1/rules").findValuesAsText("health"))
+            assertThat(prometheus.ask("/api/v1/rules").findValuesAsString("health"))
                     .containsOnly("ok");
         }
     }

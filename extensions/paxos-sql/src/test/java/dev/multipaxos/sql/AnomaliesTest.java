@@ -36,7 +36,7 @@ class AnomaliesTest {
      *     the write lock at its first statement
      * @param deferred the same for deferred mode, in which a transaction takes the lock at its first write
      */
-    private record Schedule(String anomaly, String steps, String immediate, String deferred) {
+    record Schedule(String anomaly, String steps, String immediate, String deferred) {
         @Override
         public String toString() {
             return anomaly;

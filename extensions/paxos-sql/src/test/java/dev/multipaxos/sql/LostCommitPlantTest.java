@@ -44,6 +44,7 @@ class LostCommitPlantTest {
         assertThat(history.assertCode(1)).contains("whether the journal has transaction");
     }
 
+    @SuppressWarnings("JUnitMethodInvoked") // The test must run in a JVM that has the planted bug.
     public static void main(String[] arguments) throws SQLException {
         new DifferentialTest()
                 .transactions_are_strictly_serializable_if_the_leadership_leaves_and_returns_at_once(

@@ -126,7 +126,7 @@ class ReadersTest {
         reader.join();
     }
 
-    private interface Change {
+    interface Change {
         void make(SQLiteConnection connection) throws SQLException;
     }
 

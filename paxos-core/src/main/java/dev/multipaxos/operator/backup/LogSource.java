@@ -76,10 +76,10 @@ final class LogSource {
     /** Abandons the current member. All other members are tried before it is selected again. */
     void abandon() {
         if (member != null) {
-            abandoned.remove((Integer) member.id());
+            abandoned.remove(/* element */ (Integer) member.id());
             abandoned.add(member.id());
             if (abandoned.size() > Membership.MEMBERS_MAX) { // The list must not grow with each replaced member.
-                abandoned.remove(0);
+                abandoned.removeFirst();
             }
             member = null;
         }

@@ -90,23 +90,22 @@ public final class BackupScan {
 
     void accept(BackupEntry entry) throws IOException {
         position++;
-        if (entry instanceof BackupEntry.Listing listing) {
-            onListing(listing);
-        } else if (entry instanceof BackupEntry.Chunk chunk) {
-            onChunk(chunk);
-        } else if (entry instanceof BackupEntry.Slots slots) {
-            onSlots(slots);
-        } else if (entry instanceof BackupEntry.Gap gap) {
-            Found group = open(gap.group());
-            if (group != null) {
-                group.gapMillis = gap.completeMillis();
+        switch (entry) {
+            case BackupEntry.Listing listing -> onListing(listing);
+            case BackupEntry.Chunk chunk -> onChunk(chunk);
+            case BackupEntry.Slots slots -> onSlots(slots);
+            case BackupEntry.Gap gap -> {
+                Found group = open(gap.group());
+                if (group != null) {
+                    group.gapMillis = gap.completeMillis();
+                }
             }
-        } else if (entry instanceof BackupEntry.Behind lagging) {
-            behind = lagging.completeMillis();
-        } else {
-            isInLog = true;
-            isConsistent = ((BackupEntry.End) entry).isConsistent()
-                    && groups.values().stream().noneMatch(group -> group.isCutOff || group.end.isReached());
+            case BackupEntry.Behind lagging -> behind = lagging.completeMillis();
+            case BackupEntry.End end -> {
+                isInLog = true;
+                isConsistent = end.isConsistent()
+                        && groups.values().stream().noneMatch(group -> group.isCutOff || group.end.isReached());
+            }
         }
     }
 

@@ -281,15 +281,15 @@ public final class SurvivorSource implements RestoreSource {
                 return;
             }
             Record record = RecordCodec.decode(kind, body);
-            if (record instanceof Record.Accepted vote) {
-                lastVote = lastVote.max(vote.ballot());
-                note(vote.slot(), vote.value());
-            } else if (record instanceof Record.Chosen choice) {
-                note(choice.slot(), choice.value());
-            } else if (record instanceof Record.ChosenUpTo prefix) {
-                chosenUpTo = Math.max(chosenUpTo, prefix.slot());
-            } else if (record instanceof Record.Installed other) {
-                installed = Math.max(installed, other.slot());
+            switch (record) {
+                case Record.Accepted vote -> {
+                    lastVote = lastVote.max(vote.ballot());
+                    note(vote.slot(), vote.value());
+                }
+                case Record.Chosen choice -> note(choice.slot(), choice.value());
+                case Record.ChosenUpTo prefix -> chosenUpTo = Math.max(chosenUpTo, prefix.slot());
+                case Record.Installed other -> installed = Math.max(installed, other.slot());
+                case Record.Promised _ -> {}
             }
         }
 

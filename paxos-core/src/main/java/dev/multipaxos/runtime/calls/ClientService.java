@@ -126,26 +126,28 @@ public final class ClientService implements Deadlines.Task {
     public void onFrame(long connection, Caller caller, Bytes frame, boolean leading, int leader, long nowNanos) {
         Client client = clients.computeIfAbsent(connection, id -> new Client(id, caller, requestBudget.newAccount()));
         try {
-            ClientMessage message = ClientCodec.decode(frame);
-            if (message instanceof ClientMessage.Submit submit) {
-                onSubmit(client, submit, leading, leader, nowNanos);
-            } else if (message instanceof ClientMessage.Query query) {
-                queries.add(client.source, query, leader, nowNanos);
-            } else if (membershipHandler != null && message instanceof ClientMessage.Describe describe) {
-                client.wantsMembers = true;
-                outbox.sendToClient(connection, membershipHandler.describe(describe.id()));
-            } else if (membershipHandler != null && message instanceof ClientMessage.ChangeMembers change) {
-                onChange(client, change.changeRequest(), frame.length(), leading, leader);
-            } else if (discovery != null && message instanceof ClientMessage.Discover request) {
-                client.operates = true;
-                CompletableFuture<?> unused = discovery
-                        .apply(caller, request)
-                        .thenAccept(response ->
-                                ClientOutcomes.reply(mailbox, connection, new ClientMessage.Discovered(response)));
-            } else if (operators != null && message instanceof ClientMessage.AdminRequest adminRequest) {
-                onAdminRequest(client, adminRequest, operators);
-            } else {
-                throw new WireException("a client sent a message that only members may send", null);
+            switch (ClientCodec.decode(frame)) {
+                case ClientMessage.Submit submit -> onSubmit(client, submit, leading, leader, nowNanos);
+                case ClientMessage.Query query -> queries.add(client.source, query, leader, nowNanos);
+                case ClientMessage.Describe describe
+                when membershipHandler != null -> {
+                    client.wantsMembers = true;
+                    outbox.sendToClient(connection, membershipHandler.describe(describe.id()));
+                }
+                case ClientMessage.ChangeMembers change
+                when membershipHandler != null ->
+                    onChange(client, change.changeRequest(), frame.length(), leading, leader);
+                case ClientMessage.Discover request
+                when discovery != null -> {
+                    client.operates = true;
+                    CompletableFuture<?> unused = discovery
+                            .apply(caller, request)
+                            .thenAccept(response ->
+                                    ClientOutcomes.reply(mailbox, connection, new ClientMessage.Discovered(response)));
+                }
+                case ClientMessage.AdminRequest adminRequest
+                when operators != null -> onAdminRequest(client, adminRequest, operators);
+                default -> throw new WireException("a client sent a message that only members may send", null);
             }
         } catch (UnknownMessageException e) {
             outbox.sendToClient(connection, e.response());
@@ -314,6 +316,7 @@ public final class ClientService implements Deadlines.Task {
      * once that id is known.
      */
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public void onDeadline(long nowNanos) {
         Map<Integer, String> now = members.get();
         MembershipHandler by = membershipHandler;

@@ -8,6 +8,7 @@ import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.wire.WireException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -180,7 +181,7 @@ final class QueuedCommands implements SessionQueue.Entry {
             runs.add(part);
             from += runBytes;
         }
-        return runs;
+        return Collections.unmodifiableList(runs);
     }
 
     private static boolean continues(Run first, int runCount, CommandReader next) {

@@ -305,7 +305,7 @@ public final class FeedService implements GroupService {
                 succeed(page);
                 return;
             } else if (page.outcome() == FeedResponse.Outcome.TRUNCATED) {
-                undecided.remove(undecided.size() - 1);
+                undecided.removeLast();
             }
             requestNext();
         }

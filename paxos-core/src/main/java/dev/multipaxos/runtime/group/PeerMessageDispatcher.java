@@ -267,63 +267,67 @@ final class PeerMessageDispatcher implements PeerFrames {
         wasProbe = controlMessage instanceof ControlMessage.Probe || controlMessage instanceof ControlMessage.Fitness;
         if (!isAdmitted(envelope)) {
             return;
-        } else if (controlMessage instanceof ControlMessage.Probe probe) {
-            onProbe(from, probe);
-        } else if (controlMessage instanceof ControlMessage.Forward forward) {
-            requests++;
-            parts.forwarder()
-                    .onForward(
-                            from,
-                            forward,
-                            leadership.isLeading() && replica.isLeader(),
-                            replica.leader(),
-                            clock.nowNanos());
-        } else if (controlMessage instanceof ControlMessage.ForwardReceipt receipt) {
-            parts.proposals().onReceipt(receipt);
-        } else if (controlMessage instanceof ControlMessage.PinRequest) {
-            // The request asks whether this node has durably recorded the peer's storage id. The answer is always yes,
-            // because the frame would otherwise have been rejected.
-            parts.network().send(from, new ControlMessage.PinReply(envelope.storageId()));
-            parts.bootstrapBarrier().request(from); // This follows the response, so that the exchange ends.
-        } else if (controlMessage instanceof ControlMessage.PinReply reply) {
-            if (parts.bootstrapBarrier().agrees(from, reply)) {
-                parts.storage().noteNow(parts.bootstrapBarrier().record(), replica.promised());
+        }
+        switch (controlMessage) {
+            case ControlMessage.Probe probe -> onProbe(from, probe);
+            case ControlMessage.Forward forward -> {
+                requests++;
+                parts.forwarder()
+                        .onForward(
+                                from,
+                                forward,
+                                leadership.isLeading() && replica.isLeader(),
+                                replica.leader(),
+                                clock.nowNanos());
             }
-        } else if (controlMessage instanceof ControlMessage.Addresses addresses) {
-            parts.network().addresses().learnAll(addresses.contacts());
-        } else if (controlMessage instanceof ControlMessage.Fitness report) {
-            parts.leaderFitness().onReport(from, report);
-        } else if (controlMessage instanceof ControlMessage.DiskFull diskFull) {
-            admissionControl.disks().onReport(from, diskFull);
-        } else if (controlMessage instanceof ControlMessage.ResponsePending pending) {
-            if (pending.isPromise() || sources.isTrusted(from)) { // Waiting for slots that are dropped would be futile.
-                parts.flow().onResponsePending(from, pending, parts.driver());
+            case ControlMessage.ForwardReceipt receipt -> parts.proposals().onReceipt(receipt);
+            case ControlMessage.PinRequest _ -> {
+                // The request asks whether this node has durably recorded the peer's storage id. The answer is always
+                // yes,
+                // because the frame would otherwise have been rejected.
+                parts.network().send(from, new ControlMessage.PinReply(envelope.storageId()));
+                parts.bootstrapBarrier().request(from); // This follows the response, so that the exchange ends.
             }
-        } else if (controlMessage instanceof ControlMessage.ForwardRefused refusal) {
-            parts.proposals().forwardRefused(refusal.id(), clock.nowNanos() + pauseNanos);
-        } else if (controlMessage instanceof ControlMessage.CommandRefused refusal) {
-            parts.proposals().commandRefused(refusal);
-        } else if (controlMessage instanceof ControlMessage.ReadIndex readIndex) {
-            requests++;
-            parts.reads().onReadIndex(from, readIndex);
-        } else if (controlMessage instanceof ControlMessage.ReadIndexReply reply) {
-            parts.reads().onReply(reply, clock.nowNanos());
-        } else if (controlMessage instanceof ControlMessage.ServiceRequest request) {
-            parts.services().get(request.service()).onRequest(from, request);
-        } else if (controlMessage instanceof ControlMessage.ServiceResponse response) {
-            parts.services().get(response.service()).onResponse(from, response);
-        } else if (controlMessage instanceof ControlMessage.TransferLeadership wanted) {
-            leadership.leadershipTransfers().onTransferLeadership(from, wanted);
-        } else if (controlMessage instanceof ControlMessage.TransferLeadershipRefused refused) {
-            leadership.leadershipTransfers().onRefused(from, refused);
-        } else if (controlMessage instanceof ControlMessage.ReplicaDigest digest) {
-            parts.divergenceDetector().onDigest(from, digest, clock.nowNanos());
-        } else if (controlMessage instanceof ControlMessage.ChangeMembers wanted) {
-            parts.changes().onChangeRequest(from, wanted.changeRequest());
-        } else if (controlMessage instanceof ControlMessage.ChangeProgress progress) {
-            parts.changes().onProgress(from, progress.progress());
-        } else if (parts.bootstrapBarrier().isDone()) { // no snapshot is installed during bootstrap
-            onSnapshots(from, controlMessage);
+            case ControlMessage.PinReply reply -> {
+                if (parts.bootstrapBarrier().agrees(from, reply)) {
+                    parts.storage().noteNow(parts.bootstrapBarrier().record(), replica.promised());
+                }
+            }
+            case ControlMessage.Addresses addresses ->
+                parts.network().addresses().learnAll(addresses.contacts());
+            case ControlMessage.Fitness report -> parts.leaderFitness().onReport(from, report);
+            case ControlMessage.DiskFull diskFull -> admissionControl.disks().onReport(from, diskFull);
+            case ControlMessage.ResponsePending pending -> {
+                if (pending.isPromise()
+                        || sources.isTrusted(from)) { // Waiting for slots that are dropped would be futile.
+                    parts.flow().onResponsePending(from, pending, parts.driver());
+                }
+            }
+            case ControlMessage.ForwardRefused refusal ->
+                parts.proposals().forwardRefused(refusal.id(), clock.nowNanos() + pauseNanos);
+            case ControlMessage.CommandRefused refusal -> parts.proposals().commandRefused(refusal);
+            case ControlMessage.ReadIndex readIndex -> {
+                requests++;
+                parts.reads().onReadIndex(from, readIndex);
+            }
+            case ControlMessage.ReadIndexReply reply -> parts.reads().onReply(reply, clock.nowNanos());
+            case ControlMessage.ServiceRequest request ->
+                parts.services().get(request.service()).onRequest(from, request);
+            case ControlMessage.ServiceResponse response ->
+                parts.services().get(response.service()).onResponse(from, response);
+            case ControlMessage.TransferLeadership wanted ->
+                leadership.leadershipTransfers().onTransferLeadership(from, wanted);
+            case ControlMessage.TransferLeadershipRefused refused ->
+                leadership.leadershipTransfers().onRefused(from, refused);
+            case ControlMessage.ReplicaDigest digest ->
+                parts.divergenceDetector().onDigest(from, digest, clock.nowNanos());
+            case ControlMessage.ChangeMembers wanted -> parts.changes().onChangeRequest(from, wanted.changeRequest());
+            case ControlMessage.ChangeProgress progress -> parts.changes().onProgress(from, progress.progress());
+            case ControlMessage.SnapshotMessage transfer -> {
+                if (parts.bootstrapBarrier().isDone()) { // no snapshot is installed during bootstrap
+                    onSnapshots(from, transfer);
+                }
+            }
         }
     }
 
@@ -344,24 +348,25 @@ final class PeerMessageDispatcher implements PeerFrames {
         }
     }
 
-    private void onSnapshots(int from, ControlMessage controlMessage) {
-        if (controlMessage instanceof ControlMessage.SnapshotOffer && !sources.isTrusted(from)) {
-            refused.incrementAndGet();
-        } else if (controlMessage instanceof ControlMessage.SnapshotOffer offer) {
-            long lowestUseful = parts.apply().isWitness() ? parts.apply().covered() + 1 : replica.slotOut();
-            Offer verdict = shortcut.judge(from, offer.id(), parts.network().connected());
-            if (verdict != Offer.DECLINE) {
-                parts.transfers().onOffer(from, offer, lowestUseful, verdict == Offer.FETCH);
+    private void onSnapshots(int from, ControlMessage.SnapshotMessage message) {
+        switch (message) {
+            case ControlMessage.SnapshotOffer _ when !sources.isTrusted(from) -> refused.incrementAndGet();
+            case ControlMessage.SnapshotOffer offer -> {
+                long lowestUseful = parts.apply().isWitness() ? parts.apply().covered() + 1 : replica.slotOut();
+                Offer verdict = shortcut.judge(from, offer.id(), parts.network().connected());
+                if (verdict != Offer.DECLINE) {
+                    parts.transfers().onOffer(from, offer, lowestUseful, verdict == Offer.FETCH);
+                }
             }
-        } else if (controlMessage instanceof ControlMessage.SnapshotRequest request) {
-            parts.transfers().onRequest(from, request);
-        } else if (controlMessage instanceof ControlMessage.SnapshotChunk chunk) {
-            parts.transfers().onChunk(from, chunk);
-        } else if (controlMessage instanceof ControlMessage.SnapshotGone gone) {
-            parts.transfers().onGone(from, gone);
-        } else if (controlMessage instanceof ControlMessage.SnapshotWanted wanted
-                && (!parts.snapshots().distrustsRestore() || parts.network().isWitness(from))) {
-            parts.transfers().onWanted(from, wanted.fromSlot(), parts.network().isWitness(from));
+            case ControlMessage.SnapshotRequest request -> parts.transfers().onRequest(from, request);
+            case ControlMessage.SnapshotChunk chunk -> parts.transfers().onChunk(from, chunk);
+            case ControlMessage.SnapshotGone gone -> parts.transfers().onGone(from, gone);
+            case ControlMessage.SnapshotWanted wanted -> {
+                if (!parts.snapshots().distrustsRestore() || parts.network().isWitness(from)) {
+                    parts.transfers()
+                            .onWanted(from, wanted.fromSlot(), parts.network().isWitness(from));
+                }
+            }
         }
     }
 }

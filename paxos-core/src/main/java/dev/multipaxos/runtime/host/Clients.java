@@ -73,25 +73,22 @@ final class Clients {
     void onMessage(long connection, Caller caller, ClientMessage message) {
         connections.add(connection);
         try {
-            if (message instanceof ClientMessage.Routed routed) {
-                try {
-                    onRouted(connection, caller, routed);
-                } catch (UnknownMessageException e) {
-                    send(connection, new ClientMessage.Routed(routed.group(), ClientCodec.frame(e.response())));
+            switch (message) {
+                case ClientMessage.Routed routed -> {
+                    try {
+                        onRouted(connection, caller, routed);
+                    } catch (UnknownMessageException e) {
+                        send(connection, new ClientMessage.Routed(routed.group(), ClientCodec.frame(e.response())));
+                    }
                 }
-            } else if (message instanceof ClientMessage.Locate locate) {
-                onLocate(connection, caller, locate);
-            } else if (message instanceof ClientMessage.Named named) {
-                operators.onNamed(connection, caller, named);
-            } else if (message instanceof ClientMessage.AdminRequest request) {
-                operators.onCatalogRequest(connection, caller, request);
-            } else if (message instanceof ClientMessage.HostRequest request) {
-                operators.onHostRequest(connection, caller, request);
-            } else if (message instanceof ClientMessage.ChangeMembers) {
-                throw new WireException(
-                        "the members of a host cluster change only when a host joins or is retired", null);
-            } else {
-                throw new WireException("the request names no group; use HostClient to call a host", null);
+                case ClientMessage.Locate locate -> onLocate(connection, caller, locate);
+                case ClientMessage.Named named -> operators.onNamed(connection, caller, named);
+                case ClientMessage.AdminRequest request -> operators.onCatalogRequest(connection, caller, request);
+                case ClientMessage.HostRequest request -> operators.onHostRequest(connection, caller, request);
+                case ClientMessage.ChangeMembers _ ->
+                    throw new WireException(
+                            "the members of a host cluster change only when a host joins or is retired", null);
+                default -> throw new WireException("the request names no group; use HostClient to call a host", null);
             }
         } catch (WireException e) {
             reject(connection, e);

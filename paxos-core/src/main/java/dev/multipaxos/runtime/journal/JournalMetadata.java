@@ -52,35 +52,34 @@ public final class JournalMetadata {
 
     /** Updates the state from a protocol record in the journal. */
     public void note(Record record) {
-        if (record instanceof Record.Promised promise) {
-            promised = promised.max(promise.ballot());
-        } else if (record instanceof Record.Accepted vote && promised.isBelow(vote.ballot())) {
-            // a vote implies a promise, which must be kept even if the vote is truncated with its slot
-            promised = vote.ballot();
-        } else if (record instanceof Record.ChosenUpTo prefix) {
-            chosenUpTo = Math.max(chosenUpTo, prefix.slot());
-        } else if (record instanceof Record.Installed snapshot) {
-            intact = snapshot.slot() >= installed ? snapshot.intact() : intact;
-            installed = Math.max(installed, snapshot.slot());
+        switch (record) {
+            case Record.Promised promise -> promised = promised.max(promise.ballot());
+            // A vote implies a promise, which must be kept even if the vote is truncated with its slot.
+            case Record.Accepted vote -> promised = promised.max(vote.ballot());
+            case Record.ChosenUpTo prefix -> chosenUpTo = Math.max(chosenUpTo, prefix.slot());
+            case Record.Installed snapshot -> {
+                intact = snapshot.slot() >= installed ? snapshot.intact() : intact;
+                installed = Math.max(installed, snapshot.slot());
+            }
+            case Record.Chosen _ -> {}
         }
     }
 
     /** Updates the state from a runtime record in the journal. */
     public void note(RuntimeRecord record) {
-        if (record instanceof PeerStorageRecord peer) {
-            PeerStorageRecord unnamed = pinned.get(new Peer(0, peer.node()));
-            PeerStorageRecord latest =
-                    peer.carrying(null).atLeast(unnamed).atLeast(pinned.get(new Peer(peer.cluster(), peer.node())));
-            if (unnamed != null && unnamed.storageId() == peer.storageId()) {
-                pinned.remove(new Peer(0, peer.node())); // superseded by the record that specifies the cluster
+        switch (record) {
+            case PeerStorageRecord peer -> {
+                PeerStorageRecord unnamed = pinned.get(new Peer(0, peer.node()));
+                PeerStorageRecord latest =
+                        peer.carrying(null).atLeast(unnamed).atLeast(pinned.get(new Peer(peer.cluster(), peer.node())));
+                if (unnamed != null && unnamed.storageId() == peer.storageId()) {
+                    pinned.remove(new Peer(0, peer.node())); // superseded by the record that specifies the cluster
+                }
+                pinned.put(new Peer(peer.cluster(), peer.node()), latest);
             }
-            pinned.put(new Peer(peer.cluster(), peer.node()), latest);
-        } else if (record instanceof BootstrapConfirmedRecord confirmation) {
-            bootstrapConfirmedRecord = confirmation;
-        } else if (record instanceof LeaseLimit limit) {
-            leaseNanosMax = limit.nanos();
-        } else if (record instanceof Contacts known) {
-            contacts = known;
+            case BootstrapConfirmedRecord confirmation -> bootstrapConfirmedRecord = confirmation;
+            case LeaseLimit limit -> leaseNanosMax = limit.nanos();
+            case Contacts known -> contacts = known;
         }
     }
 

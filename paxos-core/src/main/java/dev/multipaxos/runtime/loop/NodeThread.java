@@ -26,6 +26,7 @@ public final class NodeThread extends Thread {
     }
 
     /** {@return whether the calling thread runs the given job} */
+    @SuppressWarnings("ReferenceEquality")
     public static boolean isDoing(Job job) {
         return Thread.currentThread() instanceof NodeThread own && own.job == job;
     }

@@ -85,6 +85,7 @@ public final class NodeRuntime<C, R> {
     private final AtomicBoolean closing = new AtomicBoolean(); // a dedicated thread is closing the node
     private boolean released; // guarded by this
 
+    @SuppressWarnings("ReferenceEquality")
     NodeRuntime(NodeSettings<C, R> settings, MemberStart start, Wiring wiring, GroupStart.Progress<C, R> progress)
             throws StorageException {
         warnOfSmallHeap(settings.limits().memoryBytes());

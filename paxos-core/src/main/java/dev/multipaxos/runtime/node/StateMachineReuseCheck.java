@@ -79,6 +79,7 @@ final class StateMachineReuseCheck {
      * @return the registration, which must be notified of the outcome of the start
      * @throws PaxosException.InvalidConfiguration if another start is using or has used the state machine
      */
+    @SuppressWarnings("ReferenceEquality")
     static Use use(StateMachine<?, ?> machine, int node) {
         synchronized (USES) {
             USES.removeIf(Use::isDone);

@@ -48,6 +48,7 @@ public final class PortCheck {
     }
 
     /** {@return the other missing methods} The journal must have been replayed. */
+    @SuppressWarnings("ReferenceEquality")
     public static List<String> afterReplay(DurableStorage storage, Transport transport) {
         List<String> gaps = new ArrayList<>();
         try {

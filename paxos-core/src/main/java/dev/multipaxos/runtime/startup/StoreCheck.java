@@ -154,14 +154,13 @@ final class StoreCheck {
     void check(Record record) throws StorageException {
         if (kind == Kind.VERIFIED) {
             return;
-        } else if (record instanceof Record.Accepted vote) {
-            note(vote.slot(), vote.value());
-        } else if (record instanceof Record.Chosen choice) {
-            note(choice.slot(), choice.value());
-        } else if (record instanceof Record.ChosenUpTo prefix) {
-            noteChosen(prefix.slot());
-        } else if (record instanceof Record.Installed snapshot) {
-            installed = Math.max(installed, snapshot.slot());
+        }
+        switch (record) {
+            case Record.Accepted vote -> note(vote.slot(), vote.value());
+            case Record.Chosen choice -> note(choice.slot(), choice.value());
+            case Record.ChosenUpTo prefix -> noteChosen(prefix.slot());
+            case Record.Installed snapshot -> installed = Math.max(installed, snapshot.slot());
+            case Record.Promised _ -> {}
         }
         hasLog |= chosenUpTo > 0 || installed > 0;
         if (kind == Kind.EXISTING_DATA && (hasFirstSlot || installed > 1)) {

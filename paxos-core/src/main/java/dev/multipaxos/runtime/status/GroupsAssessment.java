@@ -93,7 +93,7 @@ final class GroupsAssessment {
         failed.entrySet().stream()
                 .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
                 .limit((total + groups - 1) / groups)
-                .forEach(worst -> possible.remove(worst.getKey()));
+                .forEach(worst -> possible.remove(/* element */ worst.getKey()));
         Tolerance tolerance = redundancy.tolerance(certain, possible);
         boolean isOut = !maySomeServe
                 || (tolerance.most() < 0 && set.stream().anyMatch(this::hasReplicasOutOfService))

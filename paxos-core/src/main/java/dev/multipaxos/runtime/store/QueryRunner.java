@@ -4,6 +4,7 @@ import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
@@ -96,7 +97,7 @@ public final class QueryRunner {
         List<Pending<?>> expired = new ArrayList<>();
         waiting.removeIf(pending -> pending.receiver().hasEnded().getAsBoolean() && expired.add(pending));
         purgeAt = Math.max(PURGE_MIN, 2 * waiting.size());
-        return expired;
+        return Collections.unmodifiableList(expired);
     }
 
     /** {@return whether the caller must start another worker} */

@@ -21,31 +21,33 @@ public final class BackupEntryCodec {
 
     public static Bytes encode(BackupEntry entry) throws IOException {
         BackupProto.BackupEntry.Builder proto = BackupProto.BackupEntry.newBuilder();
-        if (entry instanceof BackupEntry.Listing listing) {
-            ByteString.Output state = ByteString.newOutput();
-            CatalogCodec.write(listing.changed(), state);
-            proto.getListingBuilder()
-                    .setHeader(wrap(SnapshotCodec.encode(listing.at())))
-                    .setState(state.toByteString())
-                    .addAllRemoved(listing.removed())
-                    .setUnknownSinceMillis(listing.unknownSinceMillis());
-        } else if (entry instanceof BackupEntry.Chunk chunk) {
-            proto.getChunkBuilder()
-                    .setGroup(chunk.group())
-                    .setContent(wrap(chunk.content()))
-                    .setFirst(chunk.isFirst())
-                    .setLast(chunk.isLast());
-        } else if (entry instanceof BackupEntry.Slots slots) {
-            proto.getSlotsBuilder().setGroup(slots.group()).setLogPart(wrap(slots.logPart()));
-        } else if (entry instanceof BackupEntry.Gap gap) {
-            proto.getGapBuilder().setGroup(gap.group()).setMillis(gap.completeMillis());
-        } else if (entry instanceof BackupEntry.Behind behind) {
-            BackupProto.BackupEntry.Behind.Builder groups = proto.getBehindBuilder();
-            new TreeMap<>(behind.completeMillis())
-                    .forEach((group, millis) ->
-                            groups.addGroupsBuilder().setGroup(group).setMillis(millis));
-        } else {
-            proto.getEndBuilder().setConsistent(((BackupEntry.End) entry).isConsistent());
+        switch (entry) {
+            case BackupEntry.Listing listing -> {
+                ByteString.Output state = ByteString.newOutput();
+                CatalogCodec.write(listing.changed(), state);
+                proto.getListingBuilder()
+                        .setHeader(wrap(SnapshotCodec.encode(listing.at())))
+                        .setState(state.toByteString())
+                        .addAllRemoved(listing.removed())
+                        .setUnknownSinceMillis(listing.unknownSinceMillis());
+            }
+            case BackupEntry.Chunk chunk ->
+                proto.getChunkBuilder()
+                        .setGroup(chunk.group())
+                        .setContent(wrap(chunk.content()))
+                        .setFirst(chunk.isFirst())
+                        .setLast(chunk.isLast());
+            case BackupEntry.Slots slots ->
+                proto.getSlotsBuilder().setGroup(slots.group()).setLogPart(wrap(slots.logPart()));
+            case BackupEntry.Gap gap ->
+                proto.getGapBuilder().setGroup(gap.group()).setMillis(gap.completeMillis());
+            case BackupEntry.Behind behind -> {
+                BackupProto.BackupEntry.Behind.Builder groups = proto.getBehindBuilder();
+                new TreeMap<>(behind.completeMillis())
+                        .forEach((group, millis) ->
+                                groups.addGroupsBuilder().setGroup(group).setMillis(millis));
+            }
+            case BackupEntry.End end -> proto.getEndBuilder().setConsistent(end.isConsistent());
         }
         return HeaderFields.delimited(proto.build());
     }

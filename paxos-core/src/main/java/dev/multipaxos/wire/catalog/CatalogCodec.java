@@ -46,45 +46,40 @@ public final class CatalogCodec {
 
     public static Bytes encode(CatalogCommand command) {
         HostProto.CatalogCommand.Builder proto = HostProto.CatalogCommand.newBuilder();
-        if (command instanceof Announce announce) {
-            proto.setAnnounce(toProto(announce.host()));
-        } else if (command instanceof Create create) {
-            proto.getCreateBuilder()
-                    .setType(create.type())
-                    .setName(create.name())
-                    .setReplicas(create.replicas())
-                    .addAllHeard(create.heard())
-                    .setIsDefault(create.isDefault());
-            if (!create.seed().equals(GroupEntry.Seed.NONE)) {
-                proto.getCreateBuilder().setSeed(toProto(create.seed()));
+        switch (command) {
+            case Announce announce -> proto.setAnnounce(toProto(announce.host()));
+            case Create create -> {
+                proto.getCreateBuilder()
+                        .setType(create.type())
+                        .setName(create.name())
+                        .setReplicas(create.replicas())
+                        .addAllHeard(create.heard())
+                        .setIsDefault(create.isDefault());
+                if (!create.seed().equals(GroupEntry.Seed.NONE)) {
+                    proto.getCreateBuilder().setSeed(toProto(create.seed()));
+                }
             }
-        } else if (command instanceof Remove remove) {
-            proto.getRemoveBuilder().setName(remove.name()).setForce(remove.force());
-        } else if (command instanceof Ended ended) {
-            proto.getEndedBuilder().setGroup(ended.group()).setNumber(ended.host());
-        } else if (command instanceof Move move) {
-            proto.getMoveBuilder().setName(move.name()).setFrom(move.from()).setTo(move.to());
-        } else if (command instanceof Moved moved) {
-            proto.getMovedBuilder().setGroup(moved.group()).setNumber(moved.number());
-        } else if (command instanceof Prefer prefer) {
-            proto.getPreferBuilder().setName(prefer.name()).setTo(prefer.host());
-        } else if (command instanceof Retire retire) {
-            proto.getRetireBuilder().setHost(retire.host()).addAllHeard(retire.heard());
-        } else if (command instanceof Upgrade upgrade) {
-            proto.getUpgradeBuilder().addAllInitialHosts(upgrade.initialHosts());
-        } else if (command instanceof Resize resize) {
-            proto.getResizeBuilder()
-                    .setName(resize.name())
-                    .setReplicas(resize.replicas())
-                    .addAllHeard(resize.heard());
-        } else if (command instanceof Cancel cancel) {
-            proto.getCancelBuilder().setName(cancel.name());
-        } else if (command instanceof Dropped dropped) {
-            proto.getDroppedBuilder().setGroup(dropped.group()).setNumber(dropped.member());
-        } else if (command instanceof Repair repair) {
-            proto.getRepairBuilder().addAllHeard(repair.heard());
-        } else {
-            proto.getSpreadBuilder().addAllHeard(((Spread) command).heard());
+            case Remove remove ->
+                proto.getRemoveBuilder().setName(remove.name()).setForce(remove.force());
+            case Ended ended -> proto.getEndedBuilder().setGroup(ended.group()).setNumber(ended.host());
+            case Move move ->
+                proto.getMoveBuilder().setName(move.name()).setFrom(move.from()).setTo(move.to());
+            case Moved moved -> proto.getMovedBuilder().setGroup(moved.group()).setNumber(moved.number());
+            case Prefer prefer ->
+                proto.getPreferBuilder().setName(prefer.name()).setTo(prefer.host());
+            case Retire retire ->
+                proto.getRetireBuilder().setHost(retire.host()).addAllHeard(retire.heard());
+            case Upgrade upgrade -> proto.getUpgradeBuilder().addAllInitialHosts(upgrade.initialHosts());
+            case Resize resize ->
+                proto.getResizeBuilder()
+                        .setName(resize.name())
+                        .setReplicas(resize.replicas())
+                        .addAllHeard(resize.heard());
+            case Cancel cancel -> proto.getCancelBuilder().setName(cancel.name());
+            case Dropped dropped ->
+                proto.getDroppedBuilder().setGroup(dropped.group()).setNumber(dropped.member());
+            case Repair repair -> proto.getRepairBuilder().addAllHeard(repair.heard());
+            case Spread spread -> proto.getSpreadBuilder().addAllHeard(spread.heard());
         }
         return Bytes.wrap(proto.build().toByteArray());
     }

@@ -59,15 +59,80 @@ public final class ClientCodec {
 
     /** Encodes the length-prefixed head of a message's frame. */
     public static Bytes head(ClientMessage message) {
-        if (message instanceof ClientMessage.Results results) {
-            ResultsWriter writer = new ResultsWriter();
-            for (ClientMessage.Result result : results.results()) {
-                writer.add(result.session(), result.sequence(), result.status(), result.payload());
+        return switch (message) {
+            case ClientMessage.Results results -> head(results);
+            case ClientMessage.Submit submit ->
+                head(new OutgoingHeader(
+                        ClientHead.SUBMIT_FIELD_NUMBER,
+                        ClientProto.Submit.newBuilder()
+                                .setId(submit.id())
+                                .setBodyBytes(submit.commands().length())
+                                .setTimeoutMillis(submit.timeoutMillis())
+                                .setSheds(submit.sheds())
+                                .setPriority(submit.isPriority())
+                                .build()));
+            case ClientMessage.Query query ->
+                head(new OutgoingHeader(
+                        ClientHead.QUERY_FIELD_NUMBER,
+                        (query.isFeed()
+                                        ? ClientProto.Query.newBuilder().setFeed(wrapped(query.query()))
+                                        : ClientProto.Query.newBuilder()
+                                                .setBodyBytes(query.query().length()))
+                                .setId(query.id())
+                                .setLinearizable(query.terms().guarantee() != Guarantee.LOCAL)
+                                .setLease(query.terms().guarantee() == Guarantee.LEASE)
+                                .setQuorum(query.terms().guarantee() == Guarantee.QUORUM)
+                                .setAfterSlot(query.terms().afterSlot())
+                                .setAgeNanos(query.terms().ageNanos())
+                                .setKnown(query.known())
+                                .build()));
+            case ClientMessage.QueryResult result ->
+                head(new OutgoingHeader(
+                        ClientHead.QUERY_RESULT_FIELD_NUMBER,
+                        ClientProto.QueryResult.newBuilder()
+                                .setId(result.id())
+                                .setBodyBytes(result.payload().length())
+                                .setStatusValue(toNumber(result.status()))
+                                .setSlot(result.slot())
+                                .setErrorCodeValue(result.code().number())
+                                .build()));
+            case ClientMessage.NotLeader refusal ->
+                head(new OutgoingHeader(ClientHead.NOT_LEADER_FIELD_NUMBER, toProto(refusal)));
+            case ClientMessage.AdminRequest adminRequest ->
+                head(new OutgoingHeader(ClientHead.ADMIN_REQUEST_FIELD_NUMBER, adminRequest.fields()));
+            case ClientMessage.AdminResponse response -> head(OperatorFields.of(response));
+            case ClientMessage.Routed routed ->
+                head(RoutingFields.routed(routed.group(), routed.frame().length()));
+            case ClientMessage.Locate locate -> head(RoutingFields.of(locate));
+            case ClientMessage.Located response -> head(RoutingFields.of(response));
+            case ClientMessage.Named named -> head(RoutingFields.of(named));
+            case ClientMessage.Unrouted unrouted -> head(RoutingFields.of(unrouted));
+            case ClientMessage.HostRequest request ->
+                head(new OutgoingHeader(ClientHead.HOST_REQUEST_FIELD_NUMBER, request.fields()));
+            case ClientMessage.Discover request -> head(DiscoveryFields.of(request));
+            case ClientMessage.Discovered discovered -> head(DiscoveryFields.of(discovered.response()));
+            case ClientMessage.Describe describe ->
+                head(new OutgoingHeader(
+                        ClientHead.DESCRIBE_FIELD_NUMBER,
+                        MembersProto.Describe.newBuilder().setId(describe.id()).build()));
+            case ClientMessage.Description response -> {
+                MembersProto.Description.Builder proto = MembersProto.Description.newBuilder()
+                        .setId(response.id())
+                        .setBootstrapRecord(wrapped(response.bootstrapRecord()))
+                        .setNode(response.node())
+                        .setLeader(response.leader())
+                        .setInstanceId(response.instanceId())
+                        .setStale(response.stale())
+                        .setRegister(wrapped(RegisterCodec.encode(response.register())));
+                response.contacts().forEach(contact -> proto.addContacts(RegisterCodec.toProto(contact)));
+                yield head(new OutgoingHeader(ClientHead.DESCRIPTION_FIELD_NUMBER, proto.build()));
             }
-            writer.slot(results.slot());
-            return writer.head();
-        }
-        return head(of(message));
+            case ClientMessage.ChangeMembers change ->
+                head(new OutgoingHeader(
+                        ClientHead.CHANGE_REQUEST_FIELD_NUMBER, RegisterCodec.toProto(change.changeRequest())));
+            case ClientMessage.ChangeProgress change ->
+                head(new OutgoingHeader(ClientHead.PROGRESS_FIELD_NUMBER, RegisterCodec.toProto(change.progress())));
+        };
     }
 
     /** Encodes an instance of a generated Protocol Buffers class as a length-prefixed head. */
@@ -103,26 +168,20 @@ public final class ClientCodec {
      *     result is empty if the message has no body
      */
     public static Bytes body(ClientMessage message) {
-        if (message instanceof ClientMessage.Submit submit) {
-            return submit.commands();
-        } else if (message instanceof ClientMessage.Query query) {
-            return query.isFeed() ? Bytes.EMPTY : query.query();
-        } else if (message instanceof ClientMessage.Results results) {
-            return HeaderFields.concatenated(results.results().stream()
-                    .map(ClientMessage.Result::payload)
-                    .toList());
-        } else if (message instanceof ClientMessage.QueryResult result) {
-            return result.payload();
-        } else if (message instanceof ClientMessage.AdminResponse response) {
-            return response.body();
-        } else if (message instanceof ClientMessage.Routed routed) {
-            return routed.frame();
-        } else if (message instanceof ClientMessage.HostRequest request) {
-            return request.body();
-        } else if (message instanceof ClientMessage.Named named) {
-            return named.frame();
-        }
-        return Bytes.EMPTY;
+        return switch (message) {
+            case ClientMessage.Submit submit -> submit.commands();
+            case ClientMessage.Query query -> query.isFeed() ? Bytes.EMPTY : query.query();
+            case ClientMessage.Results results ->
+                HeaderFields.concatenated(results.results().stream()
+                        .map(ClientMessage.Result::payload)
+                        .toList());
+            case ClientMessage.QueryResult result -> result.payload();
+            case ClientMessage.AdminResponse response -> response.body();
+            case ClientMessage.Routed routed -> routed.frame();
+            case ClientMessage.HostRequest request -> request.body();
+            case ClientMessage.Named named -> named.frame();
+            default -> Bytes.EMPTY;
+        };
     }
 
     /**
@@ -159,91 +218,13 @@ public final class ClientCodec {
         }
     }
 
-    private static OutgoingHeader of(ClientMessage message) {
-        if (message instanceof ClientMessage.Submit submit) {
-            return new OutgoingHeader(
-                    ClientHead.SUBMIT_FIELD_NUMBER,
-                    ClientProto.Submit.newBuilder()
-                            .setId(submit.id())
-                            .setBodyBytes(submit.commands().length())
-                            .setTimeoutMillis(submit.timeoutMillis())
-                            .setSheds(submit.sheds())
-                            .setPriority(submit.isPriority())
-                            .build());
-        } else if (message instanceof ClientMessage.Query query) {
-            return new OutgoingHeader(
-                    ClientHead.QUERY_FIELD_NUMBER,
-                    (query.isFeed()
-                                    ? ClientProto.Query.newBuilder().setFeed(wrapped(query.query()))
-                                    : ClientProto.Query.newBuilder()
-                                            .setBodyBytes(query.query().length()))
-                            .setId(query.id())
-                            .setLinearizable(query.terms().guarantee() != Guarantee.LOCAL)
-                            .setLease(query.terms().guarantee() == Guarantee.LEASE)
-                            .setQuorum(query.terms().guarantee() == Guarantee.QUORUM)
-                            .setAfterSlot(query.terms().afterSlot())
-                            .setAgeNanos(query.terms().ageNanos())
-                            .setKnown(query.known())
-                            .build());
-        } else if (message instanceof ClientMessage.QueryResult result) {
-            return new OutgoingHeader(
-                    ClientHead.QUERY_RESULT_FIELD_NUMBER,
-                    ClientProto.QueryResult.newBuilder()
-                            .setId(result.id())
-                            .setBodyBytes(result.payload().length())
-                            .setStatusValue(toNumber(result.status()))
-                            .setSlot(result.slot())
-                            .setErrorCodeValue(result.code().number())
-                            .build());
-        } else if (message instanceof ClientMessage.NotLeader refusal) {
-            return new OutgoingHeader(ClientHead.NOT_LEADER_FIELD_NUMBER, toProto(refusal));
-        } else if (message instanceof ClientMessage.AdminRequest adminRequest) {
-            return new OutgoingHeader(ClientHead.ADMIN_REQUEST_FIELD_NUMBER, adminRequest.fields());
-        } else if (message instanceof ClientMessage.AdminResponse response) {
-            return OperatorFields.of(response);
-        } else if (message instanceof ClientMessage.Routed routed) {
-            return RoutingFields.routed(routed.group(), routed.frame().length());
-        } else if (message instanceof ClientMessage.Locate locate) {
-            return RoutingFields.of(locate);
-        } else if (message instanceof ClientMessage.Located response) {
-            return RoutingFields.of(response);
-        } else if (message instanceof ClientMessage.Named named) {
-            return RoutingFields.of(named);
-        } else if (message instanceof ClientMessage.Unrouted unrouted) {
-            return RoutingFields.of(unrouted);
-        } else if (message instanceof ClientMessage.HostRequest request) {
-            return new OutgoingHeader(ClientHead.HOST_REQUEST_FIELD_NUMBER, request.fields());
+    private static Bytes head(ClientMessage.Results results) {
+        ResultsWriter writer = new ResultsWriter();
+        for (ClientMessage.Result result : results.results()) {
+            writer.add(result.session(), result.sequence(), result.status(), result.payload());
         }
-        return ofMembers(message);
-    }
-
-    private static OutgoingHeader ofMembers(ClientMessage message) {
-        if (message instanceof ClientMessage.Discover request) {
-            return DiscoveryFields.of(request);
-        } else if (message instanceof ClientMessage.Discovered discovered) {
-            return DiscoveryFields.of(discovered.response());
-        } else if (message instanceof ClientMessage.Describe describe) {
-            return new OutgoingHeader(
-                    ClientHead.DESCRIBE_FIELD_NUMBER,
-                    MembersProto.Describe.newBuilder().setId(describe.id()).build());
-        } else if (message instanceof ClientMessage.Description response) {
-            MembersProto.Description.Builder proto = MembersProto.Description.newBuilder()
-                    .setId(response.id())
-                    .setBootstrapRecord(wrapped(response.bootstrapRecord()))
-                    .setNode(response.node())
-                    .setLeader(response.leader())
-                    .setInstanceId(response.instanceId())
-                    .setStale(response.stale())
-                    .setRegister(wrapped(RegisterCodec.encode(response.register())));
-            response.contacts().forEach(contact -> proto.addContacts(RegisterCodec.toProto(contact)));
-            return new OutgoingHeader(ClientHead.DESCRIPTION_FIELD_NUMBER, proto.build());
-        } else if (message instanceof ClientMessage.ChangeMembers change) {
-            return new OutgoingHeader(
-                    ClientHead.CHANGE_REQUEST_FIELD_NUMBER, RegisterCodec.toProto(change.changeRequest()));
-        } else if (message instanceof ClientMessage.ChangeProgress change) {
-            return new OutgoingHeader(ClientHead.PROGRESS_FIELD_NUMBER, RegisterCodec.toProto(change.progress()));
-        }
-        throw new IllegalStateException("no encoding for " + message.getClass());
+        writer.slot(results.slot());
+        return writer.head();
     }
 
     private static ByteString wrapped(Bytes bytes) {

@@ -10,15 +10,16 @@ import dev.multipaxos.wire.ServiceId;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.OptionalLong;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A message between members that bypasses the consensus protocol. These messages forward commands and reads on behalf
  * of callers, transfer snapshots, and confirm storage identities.
  */
 public sealed interface ControlMessage {
+
+    /** A message of a snapshot transfer. */
+    sealed interface SnapshotMessage extends ControlMessage {}
 
     /**
      * Commands for the leader to propose. The receiver never forwards the commands to another node. The sender learns
@@ -127,7 +128,7 @@ public sealed interface ControlMessage {
     record SnapshotId(long slot, long bytes, int checksum) {}
 
     /** Offers a snapshot, because the sender's log no longer contains the slots that the receiver has requested. */
-    record SnapshotOffer(SnapshotId id) implements ControlMessage {}
+    record SnapshotOffer(SnapshotId id) implements SnapshotMessage {}
 
     /**
      * Requests a chunk of a snapshot. The response, if any, is a {@link SnapshotChunk} or a {@link SnapshotGone}.
@@ -137,13 +138,13 @@ public sealed interface ControlMessage {
      * @param maxBytes the maximum chunk size; 0 requests no data, and only signals that the sender still needs the
      *     slots that follow the snapshot
      */
-    record SnapshotRequest(SnapshotId id, long offset, int maxBytes) implements ControlMessage {}
+    record SnapshotRequest(SnapshotId id, long offset, int maxBytes) implements SnapshotMessage {}
 
     /** A chunk of a snapshot, starting at byte {@code offset}. */
-    record SnapshotChunk(SnapshotId id, long offset, Bytes bytes) implements ControlMessage {}
+    record SnapshotChunk(SnapshotId id, long offset, Bytes bytes) implements SnapshotMessage {}
 
     /** Reports that the sender no longer has the requested snapshot. */
-    record SnapshotGone(SnapshotId id) implements ControlMessage {}
+    record SnapshotGone(SnapshotId id) implements SnapshotMessage {}
 
     /**
      * Asks for a snapshot. A witness cannot take snapshots, so it needs another member's snapshot before it can trim
@@ -151,7 +152,7 @@ public sealed interface ControlMessage {
      *
      * @param fromSlot a slot that the snapshot must include
      */
-    record SnapshotWanted(long fromSlot) implements ControlMessage {}
+    record SnapshotWanted(long fromSlot) implements SnapshotMessage {}
 
     /**
      * Asks the leader to transfer leadership. The sender learns of the new leader in the same way as all other members.
@@ -180,20 +181,6 @@ public sealed interface ControlMessage {
     record DiskFull(String why, long usableBytes, boolean isLow) implements ControlMessage {
         public DiskFull(String why) {
             this(why, 0, false);
-        }
-
-        // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
-        @Override
-        public boolean equals(@Nullable Object other) {
-            return other instanceof DiskFull that
-                    && why.equals(that.why)
-                    && usableBytes == that.usableBytes
-                    && isLow == that.isLow;
-        }
-
-        @Override
-        public int hashCode() {
-            return Objects.hash(why, usableBytes, isLow);
         }
     }
 

@@ -25,134 +25,117 @@ final class ControlMessageFields {
     private ControlMessageFields() {}
 
     static OutgoingHeader of(ControlMessage controlMessage) {
-        if (controlMessage instanceof ControlMessage.Forward forward) {
-            return new OutgoingHeader(
-                    PeerHead.FORWARD_FIELD_NUMBER,
-                    PeerProto.Forward.newBuilder()
-                            .setId(forward.id())
-                            .setBodyBytes(forward.commands().length())
-                            .setTimeoutMillis(forward.timeoutMillis())
-                            .setSheds(forward.sheds())
-                            .setPriority(forward.isPriority())
-                            .build());
-        } else if (controlMessage instanceof ControlMessage.ForwardReceipt receipt) {
-            return new OutgoingHeader(
-                    PeerHead.FORWARD_RECEIPT_FIELD_NUMBER,
-                    PeerProto.ForwardReceipt.newBuilder()
-                            .setId(receipt.id())
-                            .setFirstRefused(receipt.firstRefused())
-                            .setLastRefused(receipt.lastRefused())
-                            .build());
-        } else if (controlMessage instanceof ControlMessage.Fitness report) {
-            return FitnessFields.of(report);
-        } else if (controlMessage instanceof ControlMessage.Probe probe) {
-            return LinkFields.of(probe);
-        } else if (controlMessage instanceof ControlMessage.PinRequest) {
-            return new OutgoingHeader(PeerHead.PIN_REQUEST_FIELD_NUMBER, PeerProto.PinRequest.getDefaultInstance());
-        } else if (controlMessage instanceof ControlMessage.PinReply reply) {
-            return new OutgoingHeader(
-                    PeerHead.PIN_REPLY_FIELD_NUMBER,
-                    PeerProto.PinReply.newBuilder()
-                            .setStorageId(reply.storageId())
-                            .build());
-        } else if (controlMessage instanceof ControlMessage.Addresses addresses) {
-            MembersProto.Contacts.Builder known = MembersProto.Contacts.newBuilder();
-            for (Contact contact : addresses.contacts()) {
-                known.addContacts(RegisterCodec.toProto(contact));
+        return switch (controlMessage) {
+            case ControlMessage.Forward forward ->
+                new OutgoingHeader(
+                        PeerHead.FORWARD_FIELD_NUMBER,
+                        PeerProto.Forward.newBuilder()
+                                .setId(forward.id())
+                                .setBodyBytes(forward.commands().length())
+                                .setTimeoutMillis(forward.timeoutMillis())
+                                .setSheds(forward.sheds())
+                                .setPriority(forward.isPriority())
+                                .build());
+            case ControlMessage.ForwardReceipt receipt ->
+                new OutgoingHeader(
+                        PeerHead.FORWARD_RECEIPT_FIELD_NUMBER,
+                        PeerProto.ForwardReceipt.newBuilder()
+                                .setId(receipt.id())
+                                .setFirstRefused(receipt.firstRefused())
+                                .setLastRefused(receipt.lastRefused())
+                                .build());
+            case ControlMessage.Fitness report -> FitnessFields.of(report);
+            case ControlMessage.Probe probe -> LinkFields.of(probe);
+            case ControlMessage.PinRequest _ ->
+                new OutgoingHeader(PeerHead.PIN_REQUEST_FIELD_NUMBER, PeerProto.PinRequest.getDefaultInstance());
+            case ControlMessage.PinReply reply ->
+                new OutgoingHeader(
+                        PeerHead.PIN_REPLY_FIELD_NUMBER,
+                        PeerProto.PinReply.newBuilder()
+                                .setStorageId(reply.storageId())
+                                .build());
+            case ControlMessage.Addresses addresses -> {
+                MembersProto.Contacts.Builder known = MembersProto.Contacts.newBuilder();
+                for (Contact contact : addresses.contacts()) {
+                    known.addContacts(RegisterCodec.toProto(contact));
+                }
+                yield new OutgoingHeader(PeerHead.CONTACTS_FIELD_NUMBER, known.build());
             }
-            return new OutgoingHeader(PeerHead.CONTACTS_FIELD_NUMBER, known.build());
-        }
-        return ofCalls(controlMessage);
-    }
-
-    private static OutgoingHeader ofCalls(ControlMessage controlMessage) {
-        if (controlMessage instanceof ControlMessage.ForwardRefused refused) {
-            return new OutgoingHeader(
-                    PeerHead.FORWARD_REFUSED_FIELD_NUMBER,
-                    PeerProto.ForwardRefused.newBuilder()
-                            .setId(refused.id())
-                            .setOverloaded(refused.overloaded())
-                            .setLeader(refused.leader())
-                            .build());
-        } else if (controlMessage instanceof ControlMessage.CommandRefused refused) {
-            return new OutgoingHeader(
-                    PeerHead.FORWARD_REFUSED_FIELD_NUMBER,
-                    PeerProto.ForwardRefused.newBuilder()
-                            .setId(-refused.forward())
-                            .setSession(refused.session())
-                            .setSequence(refused.sequence())
-                            .setWhy(refused.why())
-                            .build());
-        } else if (controlMessage instanceof ControlMessage.ReadIndex readIndex) {
-            return new OutgoingHeader(
-                    PeerHead.READ_INDEX_FIELD_NUMBER,
-                    PeerProto.ReadIndex.newBuilder().setId(readIndex.id()).build());
-        } else if (controlMessage instanceof ControlMessage.ReadIndexReply reply) {
-            return new OutgoingHeader(
-                    PeerHead.READ_INDEX_REPLY_FIELD_NUMBER,
-                    PeerProto.ReadIndexReply.newBuilder()
-                            .setId(reply.id())
-                            .setReady(reply.ready())
-                            .setSlot(reply.slot())
-                            .setLeader(reply.leader())
-                            .build());
-        } else if (controlMessage instanceof ControlMessage.TransferLeadership wanted) {
-            return new OutgoingHeader(
-                    PeerHead.TRANSFER_LEADERSHIP_FIELD_NUMBER,
-                    PeerProto.TransferLeadership.newBuilder().setTo(wanted.to()).build());
-        } else if (controlMessage instanceof ControlMessage.TransferLeadershipRefused refused) {
-            return new OutgoingHeader(
-                    PeerHead.TRANSFER_LEADERSHIP_REFUSED_FIELD_NUMBER,
-                    PeerProto.TransferLeadershipRefused.newBuilder()
-                            .setTo(refused.to())
-                            .setWhy(refused.why())
-                            .build());
-        } else if (controlMessage instanceof ControlMessage.ServiceRequest request) {
-            return ServiceFields.of(request);
-        } else if (controlMessage instanceof ControlMessage.ServiceResponse response) {
-            return ServiceFields.of(response);
-        } else if (controlMessage instanceof ControlMessage.ResponsePending pending) {
-            return LinkFields.of(pending);
-        }
-        return ofStorages(controlMessage);
-    }
-
-    private static OutgoingHeader ofStorages(ControlMessage controlMessage) {
-        if (controlMessage instanceof ControlMessage.DiskFull full) {
-            return new OutgoingHeader(
-                    PeerHead.DISK_FULL_FIELD_NUMBER,
-                    PeerProto.DiskFull.newBuilder()
-                            .setWhy(full.why())
-                            .setUsableBytes(full.usableBytes())
-                            .setLow(full.isLow())
-                            .build());
-        } else if (controlMessage instanceof ControlMessage.ReplicaDigest digest) {
-            return new OutgoingHeader(
-                    PeerHead.REPLICA_DIGEST_FIELD_NUMBER,
-                    PeerProto.ReplicaDigest.newBuilder()
-                            .setUpTo(digest.upTo())
-                            .setProgram(digest.program())
-                            .setCommands(digest.commands())
-                            .setResults(digest.results())
-                            .setMarks(ByteString.copyFrom(digest.marks().toArray()))
-                            .setHasState(digest.state().isPresent())
-                            .setState(digest.state().orElse(0))
-                            .setHistoryFrom(digest.history().from())
-                            .setHistory(digest.history().hash())
-                            .setWantsResponse(digest.wantsResponse())
-                            .build());
-        }
-        return ofMembers(controlMessage);
-    }
-
-    private static OutgoingHeader ofMembers(ControlMessage controlMessage) {
-        if (controlMessage instanceof ControlMessage.ChangeMembers change) {
-            return new OutgoingHeader(
-                    PeerHead.CHANGE_REQUEST_FIELD_NUMBER, RegisterCodec.toProto(change.changeRequest()));
-        } else if (controlMessage instanceof ControlMessage.ChangeProgress change) {
-            return new OutgoingHeader(PeerHead.PROGRESS_FIELD_NUMBER, RegisterCodec.toProto(change.progress()));
-        }
-        return SnapshotFields.of(controlMessage);
+            case ControlMessage.ForwardRefused refused ->
+                new OutgoingHeader(
+                        PeerHead.FORWARD_REFUSED_FIELD_NUMBER,
+                        PeerProto.ForwardRefused.newBuilder()
+                                .setId(refused.id())
+                                .setOverloaded(refused.overloaded())
+                                .setLeader(refused.leader())
+                                .build());
+            case ControlMessage.CommandRefused refused ->
+                new OutgoingHeader(
+                        PeerHead.FORWARD_REFUSED_FIELD_NUMBER,
+                        PeerProto.ForwardRefused.newBuilder()
+                                .setId(-refused.forward())
+                                .setSession(refused.session())
+                                .setSequence(refused.sequence())
+                                .setWhy(refused.why())
+                                .build());
+            case ControlMessage.ReadIndex readIndex ->
+                new OutgoingHeader(
+                        PeerHead.READ_INDEX_FIELD_NUMBER,
+                        PeerProto.ReadIndex.newBuilder().setId(readIndex.id()).build());
+            case ControlMessage.ReadIndexReply reply ->
+                new OutgoingHeader(
+                        PeerHead.READ_INDEX_REPLY_FIELD_NUMBER,
+                        PeerProto.ReadIndexReply.newBuilder()
+                                .setId(reply.id())
+                                .setReady(reply.ready())
+                                .setSlot(reply.slot())
+                                .setLeader(reply.leader())
+                                .build());
+            case ControlMessage.TransferLeadership wanted ->
+                new OutgoingHeader(
+                        PeerHead.TRANSFER_LEADERSHIP_FIELD_NUMBER,
+                        PeerProto.TransferLeadership.newBuilder()
+                                .setTo(wanted.to())
+                                .build());
+            case ControlMessage.TransferLeadershipRefused refused ->
+                new OutgoingHeader(
+                        PeerHead.TRANSFER_LEADERSHIP_REFUSED_FIELD_NUMBER,
+                        PeerProto.TransferLeadershipRefused.newBuilder()
+                                .setTo(refused.to())
+                                .setWhy(refused.why())
+                                .build());
+            case ControlMessage.ServiceRequest request -> ServiceFields.of(request);
+            case ControlMessage.ServiceResponse response -> ServiceFields.of(response);
+            case ControlMessage.ResponsePending pending -> LinkFields.of(pending);
+            case ControlMessage.DiskFull full ->
+                new OutgoingHeader(
+                        PeerHead.DISK_FULL_FIELD_NUMBER,
+                        PeerProto.DiskFull.newBuilder()
+                                .setWhy(full.why())
+                                .setUsableBytes(full.usableBytes())
+                                .setLow(full.isLow())
+                                .build());
+            case ControlMessage.ReplicaDigest digest ->
+                new OutgoingHeader(
+                        PeerHead.REPLICA_DIGEST_FIELD_NUMBER,
+                        PeerProto.ReplicaDigest.newBuilder()
+                                .setUpTo(digest.upTo())
+                                .setProgram(digest.program())
+                                .setCommands(digest.commands())
+                                .setResults(digest.results())
+                                .setMarks(ByteString.copyFrom(digest.marks().toArray()))
+                                .setHasState(digest.state().isPresent())
+                                .setState(digest.state().orElse(0))
+                                .setHistoryFrom(digest.history().from())
+                                .setHistory(digest.history().hash())
+                                .setWantsResponse(digest.wantsResponse())
+                                .build());
+            case ControlMessage.ChangeMembers change ->
+                new OutgoingHeader(PeerHead.CHANGE_REQUEST_FIELD_NUMBER, RegisterCodec.toProto(change.changeRequest()));
+            case ControlMessage.ChangeProgress change ->
+                new OutgoingHeader(PeerHead.PROGRESS_FIELD_NUMBER, RegisterCodec.toProto(change.progress()));
+            case ControlMessage.SnapshotMessage transfer -> SnapshotFields.of(transfer);
+        };
     }
 
     static ControlMessage read(int kind, CodedInputStream in, Body body) throws IOException {

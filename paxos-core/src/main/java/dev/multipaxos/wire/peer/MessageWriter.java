@@ -17,16 +17,80 @@ final class MessageWriter {
     private MessageWriter() {}
 
     static void write(Message message, HeaderWriter out) {
-        if (message instanceof Message.Accept accept) {
-            write(accept, out);
-        } else if (message instanceof Message.Accepted accepted) {
-            write(accepted, out);
-        } else if (message instanceof Message.Heartbeat heartbeat) {
-            write(heartbeat, out);
-        } else if (message instanceof Message.HeartbeatAck ack) {
-            write(ack, out);
-        } else {
-            rare(message).writeTo(out);
+        switch (message) {
+            case Message.Accept accept -> write(accept, out);
+            case Message.Accepted accepted -> write(accepted, out);
+            case Message.Heartbeat heartbeat -> write(heartbeat, out);
+            case Message.HeartbeatAck ack -> write(ack, out);
+            case Message.Holds holds ->
+                new OutgoingHeader(
+                                PeerHead.HOLDS_FIELD_NUMBER,
+                                PeerProto.Holds.newBuilder()
+                                        .setUpTo(holds.upTo())
+                                        .build())
+                        .writeTo(out);
+            case Message.PreVote preVote ->
+                new OutgoingHeader(
+                                PeerHead.PRE_VOTE_FIELD_NUMBER,
+                                PeerProto.PreVote.newBuilder()
+                                        .setBallot(Values.toProto(preVote.ballot()))
+                                        .setChosenUpTo(preVote.chosenUpTo())
+                                        .build())
+                        .writeTo(out);
+            case Message.PreVoteReply reply ->
+                new OutgoingHeader(
+                                PeerHead.PRE_VOTE_REPLY_FIELD_NUMBER,
+                                PeerProto.PreVoteReply.newBuilder()
+                                        .setBallot(Values.toProto(reply.ballot()))
+                                        .setGranted(reply.granted())
+                                        .setPromised(Values.toProto(reply.promised()))
+                                        .setChosenUpTo(reply.chosenUpTo())
+                                        .build())
+                        .writeTo(out);
+            case Message.Prepare prepare ->
+                new OutgoingHeader(PeerHead.PREPARE_FIELD_NUMBER, toProto(prepare)).writeTo(out);
+            case Message.Promise promise ->
+                new OutgoingHeader(PeerHead.PROMISE_FIELD_NUMBER, toProto(promise)).writeTo(out);
+            case Message.Rejected rejected ->
+                new OutgoingHeader(
+                                PeerHead.REJECTED_FIELD_NUMBER,
+                                PeerProto.Rejected.newBuilder()
+                                        .setPromised(Values.toProto(rejected.promised()))
+                                        .build())
+                        .writeTo(out);
+            case Message.CatchUpRequest request ->
+                new OutgoingHeader(
+                                PeerHead.CATCH_UP_REQUEST_FIELD_NUMBER,
+                                PeerProto.CatchUpRequest.newBuilder()
+                                        .setFromSlot(request.fromSlot())
+                                        .setToSlot(request.toSlot())
+                                        .setInParts(request.inParts())
+                                        .build())
+                        .writeTo(out);
+            case Message.CatchUpReply reply ->
+                new OutgoingHeader(PeerHead.CATCH_UP_REPLY_FIELD_NUMBER, toProto(reply)).writeTo(out);
+            case Message.TakeOver wanted ->
+                new OutgoingHeader(
+                                PeerHead.TAKE_OVER_FIELD_NUMBER,
+                                PeerProto.TakeOver.newBuilder()
+                                        .setBallot(Values.toProto(wanted.ballot()))
+                                        .build())
+                        .writeTo(out);
+            case Message.QuorumRead quorumRead ->
+                new OutgoingHeader(
+                                PeerHead.QUORUM_READ_FIELD_NUMBER,
+                                PeerProto.QuorumRead.newBuilder()
+                                        .setRound(quorumRead.round())
+                                        .build())
+                        .writeTo(out);
+            case Message.QuorumReadReply reply ->
+                new OutgoingHeader(
+                                PeerHead.QUORUM_READ_REPLY_FIELD_NUMBER,
+                                PeerProto.QuorumReadReply.newBuilder()
+                                        .setRound(reply.round())
+                                        .setUpTo(reply.upTo())
+                                        .build())
+                        .writeTo(out);
         }
     }
 
@@ -74,70 +138,6 @@ final class MessageWriter {
         out.int64(PeerProto.HeartbeatAck.LEASE_NANOS_FIELD_NUMBER, ack.leaseNanos());
         out.int64(PeerProto.HeartbeatAck.LEASE_ASKED_NANOS_FIELD_NUMBER, ack.leaseAskedNanos());
         out.end(start);
-    }
-
-    private static OutgoingHeader rare(Message message) {
-        if (message instanceof Message.Holds holds) {
-            return new OutgoingHeader(
-                    PeerHead.HOLDS_FIELD_NUMBER,
-                    PeerProto.Holds.newBuilder().setUpTo(holds.upTo()).build());
-        } else if (message instanceof Message.PreVote preVote) {
-            return new OutgoingHeader(
-                    PeerHead.PRE_VOTE_FIELD_NUMBER,
-                    PeerProto.PreVote.newBuilder()
-                            .setBallot(Values.toProto(preVote.ballot()))
-                            .setChosenUpTo(preVote.chosenUpTo())
-                            .build());
-        } else if (message instanceof Message.PreVoteReply reply) {
-            return new OutgoingHeader(
-                    PeerHead.PRE_VOTE_REPLY_FIELD_NUMBER,
-                    PeerProto.PreVoteReply.newBuilder()
-                            .setBallot(Values.toProto(reply.ballot()))
-                            .setGranted(reply.granted())
-                            .setPromised(Values.toProto(reply.promised()))
-                            .setChosenUpTo(reply.chosenUpTo())
-                            .build());
-        } else if (message instanceof Message.Prepare prepare) {
-            return new OutgoingHeader(PeerHead.PREPARE_FIELD_NUMBER, toProto(prepare));
-        } else if (message instanceof Message.Promise promise) {
-            return new OutgoingHeader(PeerHead.PROMISE_FIELD_NUMBER, toProto(promise));
-        } else if (message instanceof Message.Rejected rejected) {
-            return new OutgoingHeader(
-                    PeerHead.REJECTED_FIELD_NUMBER,
-                    PeerProto.Rejected.newBuilder()
-                            .setPromised(Values.toProto(rejected.promised()))
-                            .build());
-        } else if (message instanceof Message.CatchUpRequest request) {
-            return new OutgoingHeader(
-                    PeerHead.CATCH_UP_REQUEST_FIELD_NUMBER,
-                    PeerProto.CatchUpRequest.newBuilder()
-                            .setFromSlot(request.fromSlot())
-                            .setToSlot(request.toSlot())
-                            .setInParts(request.inParts())
-                            .build());
-        } else if (message instanceof Message.CatchUpReply reply) {
-            return new OutgoingHeader(PeerHead.CATCH_UP_REPLY_FIELD_NUMBER, toProto(reply));
-        } else if (message instanceof Message.TakeOver wanted) {
-            return new OutgoingHeader(
-                    PeerHead.TAKE_OVER_FIELD_NUMBER,
-                    PeerProto.TakeOver.newBuilder()
-                            .setBallot(Values.toProto(wanted.ballot()))
-                            .build());
-        } else if (message instanceof Message.QuorumRead quorumRead) {
-            return new OutgoingHeader(
-                    PeerHead.QUORUM_READ_FIELD_NUMBER,
-                    PeerProto.QuorumRead.newBuilder()
-                            .setRound(quorumRead.round())
-                            .build());
-        } else if (message instanceof Message.QuorumReadReply reply) {
-            return new OutgoingHeader(
-                    PeerHead.QUORUM_READ_REPLY_FIELD_NUMBER,
-                    PeerProto.QuorumReadReply.newBuilder()
-                            .setRound(reply.round())
-                            .setUpTo(reply.upTo())
-                            .build());
-        }
-        throw new IllegalStateException("no encoding for " + message.getClass());
     }
 
     private static PeerProto.Prepare toProto(Message.Prepare prepare) {

@@ -23,43 +23,43 @@ final class SnapshotFields {
 
     private SnapshotFields() {}
 
-    static OutgoingHeader of(ControlMessage controlMessage) {
-        if (controlMessage instanceof ControlMessage.SnapshotOffer offer) {
-            return new OutgoingHeader(
-                    PeerHead.SNAPSHOT_OFFER_FIELD_NUMBER,
-                    PeerProto.SnapshotOffer.newBuilder()
-                            .setId(toProto(offer.id()))
-                            .build());
-        } else if (controlMessage instanceof ControlMessage.SnapshotRequest request) {
-            return new OutgoingHeader(
-                    PeerHead.SNAPSHOT_REQUEST_FIELD_NUMBER,
-                    PeerProto.SnapshotRequest.newBuilder()
-                            .setId(toProto(request.id()))
-                            .setOffset(request.offset())
-                            .setMaxBytes(request.maxBytes())
-                            .build());
-        } else if (controlMessage instanceof ControlMessage.SnapshotChunk chunk) {
-            return new OutgoingHeader(
-                    PeerHead.SNAPSHOT_CHUNK_FIELD_NUMBER,
-                    PeerProto.SnapshotChunk.newBuilder()
-                            .setId(toProto(chunk.id()))
-                            .setOffset(chunk.offset())
-                            .setBodyBytes(chunk.bytes().length())
-                            .build());
-        } else if (controlMessage instanceof ControlMessage.SnapshotGone gone) {
-            return new OutgoingHeader(
-                    PeerHead.SNAPSHOT_GONE_FIELD_NUMBER,
-                    PeerProto.SnapshotGone.newBuilder()
-                            .setId(toProto(gone.id()))
-                            .build());
-        } else if (controlMessage instanceof ControlMessage.SnapshotWanted wanted) {
-            return new OutgoingHeader(
-                    PeerHead.SNAPSHOT_WANTED_FIELD_NUMBER,
-                    PeerProto.SnapshotWanted.newBuilder()
-                            .setFromSlot(wanted.fromSlot())
-                            .build());
-        }
-        throw new IllegalStateException("no encoding for " + controlMessage.getClass());
+    static OutgoingHeader of(ControlMessage.SnapshotMessage message) {
+        return switch (message) {
+            case ControlMessage.SnapshotOffer offer ->
+                new OutgoingHeader(
+                        PeerHead.SNAPSHOT_OFFER_FIELD_NUMBER,
+                        PeerProto.SnapshotOffer.newBuilder()
+                                .setId(toProto(offer.id()))
+                                .build());
+            case ControlMessage.SnapshotRequest request ->
+                new OutgoingHeader(
+                        PeerHead.SNAPSHOT_REQUEST_FIELD_NUMBER,
+                        PeerProto.SnapshotRequest.newBuilder()
+                                .setId(toProto(request.id()))
+                                .setOffset(request.offset())
+                                .setMaxBytes(request.maxBytes())
+                                .build());
+            case ControlMessage.SnapshotChunk chunk ->
+                new OutgoingHeader(
+                        PeerHead.SNAPSHOT_CHUNK_FIELD_NUMBER,
+                        PeerProto.SnapshotChunk.newBuilder()
+                                .setId(toProto(chunk.id()))
+                                .setOffset(chunk.offset())
+                                .setBodyBytes(chunk.bytes().length())
+                                .build());
+            case ControlMessage.SnapshotGone gone ->
+                new OutgoingHeader(
+                        PeerHead.SNAPSHOT_GONE_FIELD_NUMBER,
+                        PeerProto.SnapshotGone.newBuilder()
+                                .setId(toProto(gone.id()))
+                                .build());
+            case ControlMessage.SnapshotWanted wanted ->
+                new OutgoingHeader(
+                        PeerHead.SNAPSHOT_WANTED_FIELD_NUMBER,
+                        PeerProto.SnapshotWanted.newBuilder()
+                                .setFromSlot(wanted.fromSlot())
+                                .build());
+        };
     }
 
     static ControlMessage read(int kind, CodedInputStream in, Body body) throws IOException {

@@ -69,18 +69,13 @@ public final class RecordCodec {
 
     /** Returns the kind number of a protocol record. */
     public static int kind(Record record) {
-        if (record instanceof Record.Accepted) {
-            return RecordKind.RECORD_KIND_ACCEPTED_VALUE;
-        } else if (record instanceof Record.ChosenUpTo) {
-            return RecordKind.RECORD_KIND_CHOSEN_UP_TO_VALUE;
-        } else if (record instanceof Record.Chosen) {
-            return RecordKind.RECORD_KIND_CHOSEN_VALUE;
-        } else if (record instanceof Record.Promised) {
-            return RecordKind.RECORD_KIND_PROMISED_VALUE;
-        } else if (record instanceof Record.Installed) {
-            return RecordKind.RECORD_KIND_INSTALLED_VALUE;
-        }
-        throw new IllegalStateException("no encoding for " + record.getClass());
+        return switch (record) {
+            case Record.Accepted _ -> RecordKind.RECORD_KIND_ACCEPTED_VALUE;
+            case Record.ChosenUpTo _ -> RecordKind.RECORD_KIND_CHOSEN_UP_TO_VALUE;
+            case Record.Chosen _ -> RecordKind.RECORD_KIND_CHOSEN_VALUE;
+            case Record.Promised _ -> RecordKind.RECORD_KIND_PROMISED_VALUE;
+            case Record.Installed _ -> RecordKind.RECORD_KIND_INSTALLED_VALUE;
+        };
     }
 
     /**
@@ -101,18 +96,13 @@ public final class RecordCodec {
 
     /** Encodes the length-prefixed head of a record. */
     public static Bytes head(Record record) {
-        if (record instanceof Record.Accepted accepted) {
-            return head(accepted.slot(), accepted.ballot(), accepted.value());
-        } else if (record instanceof Record.ChosenUpTo chosen) {
-            return head(chosen.slot(), Ballot.ZERO, null);
-        } else if (record instanceof Record.Chosen chosen) {
-            return head(chosen.slot(), Ballot.ZERO, chosen.value());
-        } else if (record instanceof Record.Promised promised) {
-            return head(0, promised.ballot(), null);
-        } else if (record instanceof Record.Installed installed) {
-            return head(installed);
-        }
-        throw new IllegalStateException("no encoding for " + record.getClass());
+        return switch (record) {
+            case Record.Accepted accepted -> head(accepted.slot(), accepted.ballot(), accepted.value());
+            case Record.ChosenUpTo chosen -> head(chosen.slot(), Ballot.ZERO, null);
+            case Record.Chosen chosen -> head(chosen.slot(), Ballot.ZERO, chosen.value());
+            case Record.Promised promised -> head(0, promised.ballot(), null);
+            case Record.Installed installed -> head(installed);
+        };
     }
 
     private static Bytes head(Record.Installed installed) {
@@ -224,43 +214,44 @@ public final class RecordCodec {
 
     /** Returns the kind number of a runtime record. */
     public static int kind(RuntimeRecord record) {
-        if (record instanceof PeerStorageRecord) {
-            return PINNED;
-        }
-        if (record instanceof Contacts) {
-            return CONTACTS;
-        }
-        return record instanceof BootstrapConfirmedRecord ? CONFIRMED : LEASE_LIMIT;
+        return switch (record) {
+            case PeerStorageRecord _ -> PINNED;
+            case BootstrapConfirmedRecord _ -> CONFIRMED;
+            case LeaseLimit _ -> LEASE_LIMIT;
+            case Contacts _ -> CONTACTS;
+        };
     }
 
     /** Encodes a complete runtime record, which has no body. */
     public static Bytes encode(RuntimeRecord record) {
-        if (record instanceof PeerStorageRecord peerStorageRecord) {
-            PinnedHead.Builder head = PinnedHead.newBuilder()
-                    .setNode(peerStorageRecord.node())
-                    .setStorageId(peerStorageRecord.storageId())
-                    .setBootCount(peerStorageRecord.bootCount())
-                    .setPosition(peerStorageRecord.position())
-                    .setCluster(peerStorageRecord.cluster())
-                    .setRestartToken(peerStorageRecord.restartToken());
-            RestartPoint own = peerStorageRecord.ownRestartPoint();
-            if (own != null) {
-                head.setOwnRestartPoint(own.toProto());
+        return switch (record) {
+            case PeerStorageRecord peerStorageRecord -> {
+                PinnedHead.Builder head = PinnedHead.newBuilder()
+                        .setNode(peerStorageRecord.node())
+                        .setStorageId(peerStorageRecord.storageId())
+                        .setBootCount(peerStorageRecord.bootCount())
+                        .setPosition(peerStorageRecord.position())
+                        .setCluster(peerStorageRecord.cluster())
+                        .setRestartToken(peerStorageRecord.restartToken());
+                RestartPoint own = peerStorageRecord.ownRestartPoint();
+                if (own != null) {
+                    head.setOwnRestartPoint(own.toProto());
+                }
+                yield HeaderFields.delimited(head.build());
             }
-            return HeaderFields.delimited(head.build());
-        } else if (record instanceof BootstrapConfirmedRecord bootstrapConfirmedRecord) {
-            return HeaderFields.delimited(ConfirmedHead.newBuilder()
-                    .setStorageId(bootstrapConfirmedRecord.storageId())
-                    .build());
-        } else if (record instanceof LeaseLimit limit) {
-            return HeaderFields.delimited(
-                    LeaseLimitHead.newBuilder().setNanos(limit.nanos()).build());
-        } else if (record instanceof Contacts known) {
-            ContactsHead.Builder head = ContactsHead.newBuilder();
-            known.contacts().forEach(contact -> head.addContacts(RegisterCodec.toProto(contact)));
-            return HeaderFields.delimited(head.build());
-        }
-        throw new IllegalStateException("no encoding for " + record.getClass());
+            case BootstrapConfirmedRecord bootstrapConfirmedRecord ->
+                HeaderFields.delimited(ConfirmedHead.newBuilder()
+                        .setStorageId(bootstrapConfirmedRecord.storageId())
+                        .build());
+            case LeaseLimit limit ->
+                HeaderFields.delimited(
+                        LeaseLimitHead.newBuilder().setNanos(limit.nanos()).build());
+            case Contacts known -> {
+                ContactsHead.Builder head = ContactsHead.newBuilder();
+                known.contacts().forEach(contact -> head.addContacts(RegisterCodec.toProto(contact)));
+                yield HeaderFields.delimited(head.build());
+            }
+        };
     }
 
     /**

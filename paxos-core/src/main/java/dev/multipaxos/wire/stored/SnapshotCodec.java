@@ -55,44 +55,45 @@ public final class SnapshotCodec {
     }
 
     private static MessageLite toProto(SnapshotPart part) {
-        if (part instanceof SnapshotPart.Header header) {
-            boolean isRaised = !header.levels().equals(FeatureLevels.NONE);
-            Register register = header.register();
-            SnapshotHeader.Builder proto = SnapshotHeader.newBuilder()
-                    .setFormat(register != null ? FORMAT : isRaised ? FORMAT_WITH_LEVELS : FORMAT_WITHOUT_LEVELS)
-                    .setSlot(header.slot())
-                    .setLogTimeMillis(header.logTimeMillis())
-                    .setWrittenMillis(header.writtenMillis())
-                    .setConfigurations(header.configurations())
-                    .setSessions(header.sessions())
-                    .setInstanceId(header.instanceId())
-                    .setMetadata(wrapped(header.metadata()));
-            if (isRaised) {
-                proto.setLevels(header.levels().toProto());
+        return switch (part) {
+            case SnapshotPart.Header header -> {
+                boolean isRaised = !header.levels().equals(FeatureLevels.NONE);
+                Register register = header.register();
+                SnapshotHeader.Builder proto = SnapshotHeader.newBuilder()
+                        .setFormat(register != null ? FORMAT : isRaised ? FORMAT_WITH_LEVELS : FORMAT_WITHOUT_LEVELS)
+                        .setSlot(header.slot())
+                        .setLogTimeMillis(header.logTimeMillis())
+                        .setWrittenMillis(header.writtenMillis())
+                        .setConfigurations(header.configurations())
+                        .setSessions(header.sessions())
+                        .setInstanceId(header.instanceId())
+                        .setMetadata(wrapped(header.metadata()));
+                if (isRaised) {
+                    proto.setLevels(header.levels().toProto());
+                }
+                if (register != null) {
+                    proto.setRegister(wrapped(RegisterCodec.encode(register)));
+                }
+                yield proto.build();
             }
-            if (register != null) {
-                proto.setRegister(wrapped(RegisterCodec.encode(register)));
-            }
-            return proto.build();
-        } else if (part instanceof SnapshotPart.Configuration configuration) {
-            return SnapshotConfiguration.newBuilder()
-                    .setFirstSlot(configuration.firstSlot())
-                    .setBootstrapRecord(wrapped(BootstrapConfigCodec.encode(configuration.bootstrapConfig())))
-                    .build();
-        } else if (part instanceof SnapshotPart.Session session) {
-            return SnapshotSession.newBuilder()
-                    .setId(session.id())
-                    .setLastUseMillis(session.lastUseMillis())
-                    .setFloor(session.floor())
-                    .setResults(session.results())
-                    .build();
-        } else if (part instanceof SnapshotPart.CachedResult result) {
-            return SnapshotResult.newBuilder()
-                    .setSequence(result.sequence())
-                    .setResult(wrapped(result.result()))
-                    .build();
-        }
-        throw new IllegalStateException("no encoding for " + part.getClass());
+            case SnapshotPart.Configuration configuration ->
+                SnapshotConfiguration.newBuilder()
+                        .setFirstSlot(configuration.firstSlot())
+                        .setBootstrapRecord(wrapped(BootstrapConfigCodec.encode(configuration.bootstrapConfig())))
+                        .build();
+            case SnapshotPart.Session session ->
+                SnapshotSession.newBuilder()
+                        .setId(session.id())
+                        .setLastUseMillis(session.lastUseMillis())
+                        .setFloor(session.floor())
+                        .setResults(session.results())
+                        .build();
+            case SnapshotPart.CachedResult result ->
+                SnapshotResult.newBuilder()
+                        .setSequence(result.sequence())
+                        .setResult(wrapped(result.result()))
+                        .build();
+        };
     }
 
     private static ByteString wrapped(Bytes bytes) {

@@ -30,7 +30,7 @@ final class SnapshotCopies {
      */
     static List<SnapshotName> merge(Disk disk, long cluster, List<SnapshotName> names) throws IOException {
         SnapshotName kept =
-                Collections.min(names, Comparator.comparing(SnapshotName::kind).thenComparing(SnapshotName::zero));
+                Collections.min(names, Comparator.comparing(SnapshotName::kind).thenComparingInt(SnapshotName::zero));
         for (SnapshotName intact : names) {
             if (names.size() > 1 && isIntact(disk, cluster, intact)) {
                 if (!intact.equals(kept)) {

@@ -144,7 +144,7 @@ class RotMatrixTest {
     }
 
     /** A directory with its history and its expected contents. */
-    private static final class Directory {
+    static final class Directory {
         private final RecordedDisk disk = new RecordedDisk(Map.of());
         private final SplittableRandom ids = new SplittableRandom(11);
         final @Nullable Keys keys;

@@ -29,6 +29,10 @@ public final class LintCompiler extends JavacCompiler {
             "-XepDisableWarningsInGeneratedCode",
             "-XepExcludedPaths:.*/generated-sources/.*",
             "-Xep:JavaLangClash:OFF",
+            // These three find no fault, and only suggest newer syntax.
+            "-Xep:IfChainToSwitch:OFF",
+            "-Xep:RefactorSwitch:OFF",
+            "-Xep:UnnamedVariable:OFF",
             "-Xep:NullAway:ERROR",
             "-XepOpt:NullAway:OnlyNullMarked=true");
 

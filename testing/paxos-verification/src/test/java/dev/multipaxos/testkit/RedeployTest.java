@@ -6,11 +6,7 @@ import dev.multipaxos.fixtures.Await;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Launcher;
 import java.io.File;
-import java.lang.invoke.MethodHandle;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.MethodType;
 import java.lang.ref.WeakReference;
-import java.lang.runtime.ObjectMethods;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.util.ArrayList;
@@ -32,18 +28,10 @@ class RedeployTest {
 
     /** Deploys the application, and waits until its class loader has been collected. */
     public static final class Container {
-        private record Named(String name) {}
-
         private Container() {}
 
-        public static void main(String[] args) throws Throwable {
+        public static void main(String[] args) throws Exception {
             WeakReference<ClassLoader> loader = deploy();
-            // JDK 17 keeps the last record class for which it has generated each of these methods.
-            MethodHandles.Lookup lookup = MethodHandles.lookup();
-            MethodHandle getter = lookup.findVirtual(Named.class, "name", MethodType.methodType(String.class));
-            for (String method : List.of("equals", "hashCode", "toString")) {
-                ObjectMethods.bootstrap(lookup, method, MethodHandle.class, Named.class, "name", getter);
-            }
             Await.until("the collection of the class loader", () -> {
                 System.gc();
                 return loader.get() == null;

@@ -34,7 +34,7 @@ class SnapshotShortcutsTest {
     private static final int COMMANDS = 40;
     private static final String COMMAND = "x".repeat(2_000);
 
-    private enum Program {
+    enum Program {
         RIGHT,
         IGNORES_TRAILER,
         LARGE_STATE,

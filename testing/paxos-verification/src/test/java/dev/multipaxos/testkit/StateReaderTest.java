@@ -57,6 +57,7 @@ class StateReaderTest {
     }
 
     @Test
+    @SuppressWarnings("ReferenceEquality")
     void a_reader_passes_the_state_machine_to_the_query_on_the_apply_thread() {
         Counter counter = new Counter();
         try (var node = alone(counter)) {

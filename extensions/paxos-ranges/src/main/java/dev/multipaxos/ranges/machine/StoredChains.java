@@ -74,10 +74,8 @@ final class StoredChains implements Chains {
                 return chain;
             }
 
-            /**
-             * Merges the stored chains and the edited chains in key order. An edited chain replaces the stored chain of
-             * the same key.
-             */
+            // Merges the stored chains and the edited chains in key order. An edited chain replaces the stored chain of
+            // the same key.
             private @Nullable Chain nextOfBoth() {
                 if (nextStored == null && stored.hasNext()) {
                     RangeStore.Row row = stored.next();

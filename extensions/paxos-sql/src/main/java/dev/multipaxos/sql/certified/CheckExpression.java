@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -75,7 +76,7 @@ final class CheckExpression {
                 from = i;
             } else if (token.isOther(")") && --depth == 0) {
                 arguments.add(new Argument(from, i));
-                return arguments;
+                return Collections.unmodifiableList(arguments);
             }
         }
         return List.of();

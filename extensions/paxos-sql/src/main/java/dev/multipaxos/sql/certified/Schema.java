@@ -173,7 +173,7 @@ record Schema(long number, List<Table> tables) {
             List<Integer> reached = new ArrayList<>();
             List<Integer> open = new ArrayList<>(first);
             while (!open.isEmpty()) {
-                Integer next = open.remove(open.size() - 1);
+                Integer next = open.removeLast();
                 if (!reached.contains(next)) {
                     reached.add(next);
                     open.addAll(direct.get(next));
@@ -256,7 +256,7 @@ record Schema(long number, List<Table> tables) {
     static ByteString digest(Connection connection) throws SQLException {
         MessageDigest digest = Cells.sha256();
         List<Created> created = created(connection);
-        created.sort(Comparator.comparing((Created one) -> one.isTable() ? 0 : 1)
+        created.sort(Comparator.comparingInt((Created one) -> one.isTable() ? 0 : 1)
                 .thenComparing(Created::type)
                 .thenComparing(Created::name));
         for (Created one : created) {

@@ -9,6 +9,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -84,7 +85,7 @@ final class JdbcResultSetMetaData extends JdbcWrapper implements ResultSetMetaDa
             for (int column = 1; column <= columns.getColumnCount(); column++) {
                 found.add(new Definition(columns.isNullable(column), columns.isAutoIncrement(column)));
             }
-            return found;
+            return Collections.unmodifiableList(found);
         } catch (SQLException e) {
             return List.of();
         }

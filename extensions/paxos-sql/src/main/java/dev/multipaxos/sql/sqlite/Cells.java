@@ -11,6 +11,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -83,7 +84,7 @@ public final class Cells {
         for (Object argument : arguments) {
             cells.add(ofArgument(argument));
         }
-        return cells;
+        return Collections.unmodifiableList(cells);
     }
 
     public static @Nullable Object value(Cell cell) {

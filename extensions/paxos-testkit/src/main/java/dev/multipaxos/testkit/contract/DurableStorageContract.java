@@ -177,6 +177,7 @@ public abstract class DurableStorageContract extends DurableTrimContract {
     }
 
     @Test
+    @SuppressWarnings("ReferenceEquality")
     void a_second_open_is_rejected_until_the_first_is_closed() throws Exception {
         StoragePlace place = newPlace();
         Started first = bench.start(place);

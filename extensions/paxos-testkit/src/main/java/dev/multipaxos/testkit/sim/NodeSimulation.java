@@ -213,6 +213,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
     }
 
     /** Checks that a frame decodes to the message that was sent. A test may substitute another message. */
+    @SuppressWarnings("ReferenceEquality")
     private Bytes decoded(int from, int to, Bytes frame, @Nullable Message sent) {
         Bytes[] result = {frame};
         try {
@@ -264,6 +265,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
      * {@return whether every message must be decoded, which is the case if the run is traced or a test may modify
      * messages}
      */
+    @SuppressWarnings("ReferenceEquality")
     private boolean isWatched() {
         return observer.trace() != null || faultHook != FaultHook.NONE;
     }

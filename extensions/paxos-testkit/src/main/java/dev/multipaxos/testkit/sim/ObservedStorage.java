@@ -70,7 +70,7 @@ final class ObservedStorage extends ForwardingStorage {
                 return covered;
             }
 
-            /** A gap may also have held records of these slots, which the storage does not report as lost. */
+            // A gap may also have held records of these slots, which the storage does not report as lost.
             @Override
             public Slots settled(int group) {
                 Slots settled = super.settled(group);

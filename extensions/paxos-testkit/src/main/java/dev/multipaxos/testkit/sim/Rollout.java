@@ -43,7 +43,7 @@ final class Rollout {
             return;
         }
         planNext();
-        SimulatedNode node = simulation.node(waiting.remove(random.nextInt(waiting.size())));
+        SimulatedNode node = simulation.node(waiting.remove(/* index */ random.nextInt(waiting.size())));
         simulation.after(0, () -> {
             if (node.isUp() && !simulation.faultsStopped()) {
                 node.stop();

@@ -414,6 +414,7 @@ final class SimulatedNetwork {
      * Called when a process has terminated. After a delay, its peers notice that the connection is lost and try to
      * reconnect.
      */
+    @SuppressWarnings("ReferenceEquality")
     void lost(SimulatedProcess gone) {
         for (SimulatedProcess node : simulation.nodes()) {
             if (node != gone && node.isUp()) {

@@ -10,6 +10,7 @@ final class Svg {
     private final StringBuilder shapes = new StringBuilder();
 
     /** Appends a line of SVG text. Numbers are formatted with a decimal point, regardless of the default locale. */
+    @SuppressWarnings("AnnotateFormatMethod") // The library does not depend on Error Prone's annotations.
     private Svg add(String format, Object... arguments) {
         shapes.append(String.format(Locale.ROOT, format, arguments)).append('\n');
         return this;

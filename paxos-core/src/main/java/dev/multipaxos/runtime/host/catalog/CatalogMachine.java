@@ -31,6 +31,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * The state machine of the {@link Catalog}. It holds the desired state: which groups exist, and on which hosts they
@@ -78,36 +79,27 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Catalo
 
     @Override
     public CatalogResult apply(Context at, CatalogCommand command) {
-        if (command instanceof Announce announce) {
-            return onAnnounce(announce.host());
-        } else if (command instanceof Create create) {
-            return onCreate(create);
-        } else if (command instanceof Remove remove) {
-            return onRemove(remove);
-        } else if (command instanceof Ended ended) {
-            return onEnded(ended);
-        } else if (command instanceof Move move) {
-            return inGroup(move.name(), group -> onMove(group, move.from(), move.to()));
-        } else if (command instanceof Moved moved) {
-            return onMoved(moved);
-        } else if (command instanceof Prefer prefer) {
-            return inGroup(prefer.name(), group -> onPrefer(group, prefer.host()));
-        } else if (command instanceof Retire retire) {
-            return onRetire(retire);
-        } else if (command instanceof Spread spread) {
-            return onSpread(spread);
-        } else if (command instanceof Upgrade upgrade) {
-            return onUpgrade(upgrade);
-        } else if (!catalog.isUpgraded()) {
-            return CatalogResult.notYet("the catalog has not been upgraded yet");
-        } else if (command instanceof Resize resize) {
-            return inGroup(resize.name(), group -> onResize(group, resize.replicas(), resize.heard()));
-        } else if (command instanceof Cancel cancel) {
-            return inGroup(cancel.name(), this::onCancel);
-        } else if (command instanceof Dropped dropped) {
-            return onDropped(dropped);
-        }
-        return onRepair((Repair) command);
+        return switch (command) {
+            case Announce announce -> onAnnounce(announce.host());
+            case Create create -> onCreate(create);
+            case Remove remove -> onRemove(remove);
+            case Ended ended -> onEnded(ended);
+            case Move move -> inGroup(move.name(), group -> onMove(group, move.from(), move.to()));
+            case Moved moved -> onMoved(moved);
+            case Prefer prefer -> inGroup(prefer.name(), group -> onPrefer(group, prefer.host()));
+            case Retire retire -> onRetire(retire);
+            case Spread spread -> onSpread(spread);
+            case Upgrade upgrade -> onUpgrade(upgrade);
+            case Resize resize ->
+                ifUpgraded(() -> inGroup(resize.name(), group -> onResize(group, resize.replicas(), resize.heard())));
+            case Cancel cancel -> ifUpgraded(() -> inGroup(cancel.name(), this::onCancel));
+            case Dropped dropped -> ifUpgraded(() -> onDropped(dropped));
+            case Repair repair -> ifUpgraded(() -> onRepair(repair));
+        };
+    }
+
+    private CatalogResult ifUpgraded(Supplier<CatalogResult> change) {
+        return catalog.isUpgraded() ? change.get() : CatalogResult.notYet("the catalog has not been upgraded yet");
     }
 
     private CatalogResult inGroup(String name, Function<GroupEntry, CatalogResult> change) {

@@ -142,15 +142,15 @@ public final class GroupStorage implements DurableStorage {
     }
 
     private void note(Record record) {
-        if (record instanceof Record.Promised promise) {
-            promised = promised.max(promise.ballot());
-        } else if (record instanceof Record.Accepted vote) {
-            promised = promised.max(vote.ballot());
-        } else if (record instanceof Record.ChosenUpTo prefix) {
-            chosenUpTo = Math.max(chosenUpTo, prefix.slot());
-        } else if (record instanceof Record.Installed snapshot) {
-            intact = snapshot.slot() >= installed ? snapshot.intact() : intact;
-            installed = Math.max(installed, snapshot.slot());
+        switch (record) {
+            case Record.Promised promise -> promised = promised.max(promise.ballot());
+            case Record.Accepted vote -> promised = promised.max(vote.ballot());
+            case Record.ChosenUpTo prefix -> chosenUpTo = Math.max(chosenUpTo, prefix.slot());
+            case Record.Installed snapshot -> {
+                intact = snapshot.slot() >= installed ? snapshot.intact() : intact;
+                installed = Math.max(installed, snapshot.slot());
+            }
+            case Record.Chosen _ -> {}
         }
     }
 

@@ -4,6 +4,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -71,7 +72,7 @@ final class LogTail {
             taken.add(record);
         }
         discardUpTo(slotFrom - 1 + taken.size());
-        return taken;
+        return Collections.unmodifiableList(taken);
     }
 
     void discardUpTo(long slot) {

@@ -277,6 +277,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
      * and reading, however slowly. Such a peer cannot send a pong until it has read the data that was queued before the
      * ping. A half-open connection soon stops making progress.
      */
+    @SuppressWarnings("ReferenceEquality")
     private boolean isBeingRead(Channel channel) {
         ChannelOutboundBuffer queue = channel.unsafe().outboundBuffer();
         Object first = queue == null ? null : queue.current();

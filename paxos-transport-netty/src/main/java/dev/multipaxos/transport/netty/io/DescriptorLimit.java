@@ -24,7 +24,7 @@ public final class DescriptorLimit {
         // A channel would fail on a thread that is interrupted.
         try (InputStream in = new FileInputStream("/proc/self/limits")) {
             return parse(new String(in.readAllBytes(), StandardCharsets.US_ASCII));
-        } catch (IOException | SecurityException e) {
+        } catch (IOException e) {
             return ASSUMED;
         }
     }

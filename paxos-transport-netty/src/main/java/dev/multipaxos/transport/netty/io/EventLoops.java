@@ -134,8 +134,8 @@ public final class EventLoops implements AutoCloseable {
         if (!wanted) {
             return "native epoll is switched off";
         }
-        // Check the class path first. Netty would search the entire system for the library, which causes a warning on
-        // Java 24 and later.
+        // Check the class path first. Netty would search the entire system for the library, which makes the JVM
+        // warn about native access.
         if (!hasEpollLibrary()) {
             return "netty-transport-native-epoll is not on the class path or module path";
         }

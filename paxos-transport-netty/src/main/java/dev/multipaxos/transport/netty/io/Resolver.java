@@ -143,7 +143,7 @@ public final class Resolver implements AutoCloseable {
             return new Result(List.of(service.addresses(host)), null);
         } catch (UnknownHostException e) {
             return new Result(List.of(), e);
-        } catch (RuntimeException e) { // from a security manager or the application's own resolver
+        } catch (RuntimeException e) { // from the application's own resolver
             return failed(host, e);
         }
     }

@@ -103,6 +103,7 @@ public final class WriteQueue {
      * Drops subsequent frames, unless another channel has already replaced the given channel. May be called from any
      * thread.
      */
+    @SuppressWarnings("ReferenceEquality")
     public void disconnected(Channel from) {
         if (channel == from) {
             channel = null;

@@ -7,6 +7,7 @@ import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -81,7 +82,7 @@ public record CertificateNames(
                 machines.add(name.toLowerCase(Locale.ROOT));
             }
         }
-        return machines;
+        return Collections.unmodifiableList(machines);
     }
 
     /**

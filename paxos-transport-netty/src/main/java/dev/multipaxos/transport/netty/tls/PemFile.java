@@ -11,6 +11,7 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -111,7 +112,7 @@ final class PemFile {
         } else if (found.isEmpty()) {
             throw missing("has no key", PKCS8);
         }
-        return found;
+        return Collections.unmodifiableList(found);
     }
 
     /** {@return whether the file has a PEM block of any kind} */

@@ -60,10 +60,9 @@ public final class TlsDiagnostics {
                 || String.valueOf(failure.getMessage()).startsWith("Connection closed while SSL/TLS handshake");
     }
 
-    /** A peer that gives up before it has the keys sends the two bytes of an alert, which JDK 17 tries to decrypt. */
+    /** A peer that gives up before it has the keys sends the two bytes of an alert in clear text. */
     private static boolean isUnencryptedAlert(Throwable failure) {
-        String message = why(failure);
-        return message.contains("AEAD cipher fragment (2)") || message.contains("Unexpected plaintext alert");
+        return why(failure).contains("Unexpected plaintext alert");
     }
 
     /**

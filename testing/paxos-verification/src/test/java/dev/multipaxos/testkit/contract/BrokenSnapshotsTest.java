@@ -82,7 +82,7 @@ class BrokenSnapshotsTest {
     }
 
     /** Runs the contract on an in-memory storage with a broken snapshot store. */
-    private abstract static class Broken extends SnapshotStoreContract {
+    abstract static class Broken extends SnapshotStoreContract {
         abstract SnapshotStore broken(SnapshotStore sound);
 
         @Override

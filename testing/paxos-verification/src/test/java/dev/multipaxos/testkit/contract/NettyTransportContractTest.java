@@ -54,6 +54,7 @@ class NettyTransportContractTest extends TransportContract {
     @Test
     @Tag("extended")
     @Override
+    @SuppressWarnings("JUnitMethodInvoked") // The override only adds the tag.
     void a_handshake_without_a_response_times_out() throws Exception {
         super.a_handshake_without_a_response_times_out();
     }

@@ -100,7 +100,7 @@ class FeatureGuaranteesTest {
         }
     }
 
-    private enum Feature {
+    enum Feature {
         ORDER(OrderedDigits::new, FeatureGuaranteesTest::checkOrder),
         TIMERS(Alarm::new, FeatureGuaranteesTest::checkTimers),
         VERSION(
@@ -126,7 +126,7 @@ class FeatureGuaranteesTest {
     }
 
     /** The ways in which a group of version 2 comes into being. */
-    private enum Start {
+    enum Start {
         ALL_RUN,
         ONE_OF_FIVE_NEVER_STARTS,
         ONE_IS_DOWN_BEFORE_THE_FIRST_LEADER,
