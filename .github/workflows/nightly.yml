@@ -35,7 +35,7 @@ jobs:
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
-          # The last version is the default. JDK 17 builds the older previews.
+          # The last version is the default. Only earlier versions of the library need JDK 17.
           java-version: |
             17
             25

@@ -5,17 +5,22 @@ import static org.awaitility.Awaitility.await;
 
 import dev.multipaxos.fixtures.ChildProcess;
 import dev.multipaxos.fixtures.Launcher;
+import dev.multipaxos.fixtures.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -59,6 +64,26 @@ final class MixedCluster {
                 .replaceAll("\\d+=", "");
     }
 
+    /** Starts a new cluster of {@link ServiceMember}s. */
+    void bootstrap(int size, Version version, List<ServiceKind> services) {
+        Iterator<String> addresses = Ports.freeAddresses(size * services.size()).iterator();
+        StringJoiner founders = new StringJoiner(";");
+        for (ServiceKind service : services) {
+            founders.add(IntStream.rangeClosed(1, size)
+                    .mapToObj(id -> id + "=" + addresses.next())
+                    .collect(Collectors.joining(",", service + "/", "")));
+        }
+        configureServices(founders.toString());
+        for (int id = 1; id <= size; id++) {
+            start(id, version);
+        }
+        assertThat(member(1).ask("set up")).isEqualTo(ServiceMember.DONE);
+    }
+
+    void snapshot(int id) {
+        assertThat(member(id).ask("snapshot")).isEqualTo(ServiceMember.DONE);
+    }
+
     void start(int id, Version version) {
         Class<?> program = runsServices ? ServiceMember.class : LanesMember.class;
         members.put(
@@ -100,6 +125,7 @@ final class MixedCluster {
     /** Starts a program that prints one line for each line of its input, and exits when its input ends. */
     private static ChildProcess launch(Version version, Path log, Class<?> program, String... arguments) {
         return Launcher.java(program)
+                .jdk(version.jdk())
                 .options(Launcher.SHORT_RUN)
                 .options(
                         "-Xmx200m",

@@ -108,7 +108,7 @@ class OlderUpgradeIT extends UpgradeIT {
     @ParameterizedTest
     @MethodSource("versionsWithSqlFormat1")
     void stores_install_snapshots_from_the_other_version_and_sql_switches_its_format(String version) throws Exception {
-        bootstrap(3, earlier(version), STORES);
+        cluster.bootstrap(3, earlier(version), STORES);
         cluster.startClient("then", 2, earlier(version));
         cluster.startClient("now", 1, today(version));
         cluster.awaitMore();

@@ -13,16 +13,13 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -208,7 +205,7 @@ class UpgradeIT {
     @ParameterizedTest
     @MethodSource("versionsWithServices")
     void the_data_of_each_service_opens_intact_after_a_kill(String version) throws IOException, SQLException {
-        bootstrap(1, earlier(version), services(version));
+        cluster.bootstrap(1, earlier(version), services(version));
         cluster.startClient("then", 2, earlier(version));
         cluster.awaitMore();
         JdbcChecks jdbc = new JdbcChecks(cluster.addresses(ServiceKind.SQL));
@@ -217,7 +214,7 @@ class UpgradeIT {
             awaitFirstWritesTrimmed(
                     Stream.concat(STORES.stream(), INTEGRATIONS.stream()).toList());
         }
-        snapshot(1);
+        cluster.snapshot(1);
         cluster.awaitMore();
         cluster.kill(1);
 
@@ -242,7 +239,7 @@ class UpgradeIT {
         }
         await().atMost(TIMEOUT).untilAsserted(() -> {
             cluster.awaitMore();
-            snapshot(1);
+            cluster.snapshot(1);
             // The list is empty if the service had already trimmed all its writes.
             written.values().removeIf(files -> files.isEmpty() || files.stream().anyMatch(Files::notExists));
             assertThat(written).isEmpty();
@@ -261,12 +258,13 @@ class UpgradeIT {
                 ? Stream.concat(Stream.of(ServiceKind.SQL), INTEGRATIONS.stream())
                         .toList()
                 : services(version);
-        bootstrap(3, earlier(version), services);
+        cluster.bootstrap(3, earlier(version), services);
         cluster.startClient("then", 2, earlier(version));
         cluster.startClient("now", 1, today(version));
         cluster.awaitMore();
         cluster.awaitCaughtUp(1);
-        snapshot(1); // Only member 1 is asked for a snapshot. The other members restart from their journals alone.
+        cluster.snapshot(
+                1); // Only member 1 is asked for a snapshot. The other members restart from their journals alone.
 
         for (int id = 1; id <= 3; id++) {
             cluster.awaitCaughtUp(id % 3 + 1);
@@ -294,7 +292,7 @@ class UpgradeIT {
     @Tag("extended")
     void snapshots_of_rocksdb_and_sql_are_installed_by_the_other_version(String version) throws SQLException {
         List<ServiceKind> stores = List.of(ServiceKind.SQL, ServiceKind.ROCKS_JSON);
-        bootstrap(3, earlier(version), stores);
+        cluster.bootstrap(3, earlier(version), stores);
         cluster.startClient("then", 2, earlier(version));
         cluster.awaitMore();
         for (int id = 1; id <= 3; id++) {
@@ -351,7 +349,7 @@ class UpgradeIT {
      */
     private void awaitTrimmed(int id, ServiceKind store, String command) {
         await("member " + id + " has trimmed " + command).atMost(TIMEOUT).until(() -> {
-            snapshot(id);
+            cluster.snapshot(id);
             if (segmentsWith(id, store, command).isEmpty()) {
                 return true;
             }
@@ -392,8 +390,8 @@ class UpgradeIT {
         cluster.start(2, earlier(version));
         cluster.startClient("then", 2, earlier(version));
         cluster.awaitMore();
-        snapshot(1);
-        snapshot(2);
+        cluster.snapshot(1);
+        cluster.snapshot(2);
 
         cluster.join(3, today(version), addresses.get(2), addresses.get(0));
         cluster.awaitCaughtUp(3);
@@ -401,25 +399,6 @@ class UpgradeIT {
         cluster.awaitCaughtUp(4);
         cluster.replace(1, today(version)); // During the restart, the quorum needs both new members.
         cluster.stopClientsAndVerify();
-    }
-
-    void bootstrap(int size, Version version, List<ServiceKind> services) {
-        Iterator<String> addresses = Ports.freeAddresses(size * services.size()).iterator();
-        StringJoiner founders = new StringJoiner(";");
-        for (ServiceKind service : services) {
-            founders.add(IntStream.rangeClosed(1, size)
-                    .mapToObj(id -> id + "=" + addresses.next())
-                    .collect(Collectors.joining(",", service + "/", "")));
-        }
-        cluster.configureServices(founders.toString());
-        for (int id = 1; id <= size; id++) {
-            cluster.start(id, version);
-        }
-        assertThat(cluster.member(1).ask("set up")).isEqualTo(ServiceMember.DONE);
-    }
-
-    private void snapshot(int id) {
-        assertThat(cluster.member(id).ask("snapshot")).isEqualTo(ServiceMember.DONE);
     }
 
     private record CommandLocation(Path file, long at) {}

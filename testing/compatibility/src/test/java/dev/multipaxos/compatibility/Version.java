@@ -27,8 +27,9 @@ import javax.tools.ToolProvider;
  * library's dependencies and the test programs. The programs are compiled for an earlier version, but they can run with
  * any version.
  */
-record Version(String name, List<Path> classPath) {
+record Version(String name, List<Path> classPath, Path jdk) {
 
+    static final Path THIS_JDK = Path.of(System.getProperty("java.home"));
     static final Path EARLIER = Path.of("src/test/earlier");
     private static final String TODAY = "today";
     private static final Path SOURCES = Path.of("src/test/java/dev/multipaxos/compatibility");
@@ -136,7 +137,7 @@ record Version(String name, List<Path> classPath) {
                 .map(Path::of)
                 .filter(part -> !own.contains(part.toAbsolutePath()))
                 .forEach(all::add);
-        return new Version(name, all.stream().map(Path::toAbsolutePath).toList());
+        return new Version(name, all.stream().map(Path::toAbsolutePath).toList(), THIS_JDK);
     }
 
     private static List<Path> library() {
