@@ -104,12 +104,12 @@
     <micrometer.version>1.18.1</micrometer.version>
     <netty.version>4.2.22.Final</netty.version>
     <protobuf.version>4.37.1</protobuf.version>
-    <!-- Generated code rejects an older runtime, so an older protoc generates it. -->
+    <!-- Generated code rejects a runtime that is older than its protoc, so this is the oldest supported protobuf-java. -->
     <protoc.version>4.28.3</protoc.version>
     <rocksdb.version>11.14.0</rocksdb.version>
     <sqlite.version>3.55.0.0</sqlite.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <!-- The oldest supported versions: SLF4J's is that of Spring Boot 2.7, and the others those of 3.0. The transport is also tested with them, and NettyVersion checks the first. -->
+    <!-- The oldest supported versions. The library shares its application's class path, where Spring Boot 3.5 and gRPC put Netty 4.1, and Hadoop puts SLF4J 1.7. The transport is also tested with them, and NettyVersion checks the first. -->
     <netty.oldest.version>4.1.85.Final</netty.oldest.version>
     <slf4j.oldest.version>1.7.36</slf4j.oldest.version>
     <logback.oldest.version>1.2.13</logback.oldest.version>
@@ -127,7 +127,9 @@
     <kotlin.version>2.5.0</kotlin.version>
     <japicmp.version>1.1.0</japicmp.version>
     <jazzer.version>0.30.0</jazzer.version>
+    <!-- The test kit supports JUnit 5, so it is built with that. Its tests are repeated on JUnit 6, which Spring Boot 4 selects. -->
     <junit.version>5.14.5</junit.version>
+    <junit-6.version>6.1.3</junit-6.version>
 
     <!-- Static checks -->
     <palantir-java-format.version>2.103.0</palantir-java-format.version>

@@ -157,6 +157,9 @@
             <id>oldest-libraries</id>
             <phase>${test.oldest.phase}</phase>
             <configuration>
+              <systemPropertyVariables>
+                <spring-boot.version>${spring-boot-3.version}</spring-boot.version>
+              </systemPropertyVariables>
               <classpathDependencyExcludes combine.self="override">
                 <exclude>org.springframework*:*</exclude>
               </classpathDependencyExcludes>

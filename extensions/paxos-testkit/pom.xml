@@ -69,6 +69,46 @@
   <build>
     <plugins>
       <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- Repeats the tests of @ClusterTest and of the contracts on JUnit 6, with the classes that were compiled against JUnit 5. -->
+            <id>junit-6</id>
+            <phase>${test.oldest.phase}</phase>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <useModulePath>false</useModulePath>
+              <reportsDirectory>${project.build.directory}/surefire-reports-junit-6</reportsDirectory>
+              <includes>
+                <include>**/ClusterTestTest.java</include>
+                <include>**/*ContractTest.java</include>
+              </includes>
+              <systemPropertyVariables>
+                <junit.version>${junit-6.version}</junit.version>
+              </systemPropertyVariables>
+              <classpathDependencyExcludes>
+                <exclude>org.junit.*:*</exclude>
+              </classpathDependencyExcludes>
+              <additionalClasspathDependencies>
+                <dependency>
+                  <groupId>org.junit.jupiter</groupId>
+                  <artifactId>junit-jupiter</artifactId>
+                  <version>${junit-6.version}</version>
+                </dependency>
+                <dependency>
+                  <groupId>org.junit.platform</groupId>
+                  <artifactId>junit-platform-testkit</artifactId>
+                  <version>${junit-6.version}</version>
+                </dependency>
+              </additionalClasspathDependencies>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <!-- Builds the self-contained jar that bin/simulate runs. It is neither installed nor published. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.test.util.ReflectionTestUtils;
@@ -25,6 +26,11 @@ class HealthTest {
     private static String health(ApplicationContext context) {
         Object health = ReflectionTestUtils.invokeMethod(context.getBean(COMPONENT), "health");
         return String.valueOf(health);
+    }
+
+    @Test
+    void theTestsRunOnTheVersionOfSpringBootThatTheBuildNames() {
+        assertThat(SpringBootVersion.getVersion()).startsWith(System.getProperty("spring-boot.version", "4"));
     }
 
     @Test

@@ -99,6 +99,13 @@ class ClusterTestTest {
     }
 
     @Test
+    void the_tests_run_on_the_version_of_junit_that_the_build_names() {
+        assertThat(Test.class.getResource("Test.class"))
+                .asString()
+                .contains("junit-jupiter-api-" + System.getProperty("junit.version", "5"));
+    }
+
+    @Test
     void each_seed_runs_as_a_test_named_after_the_seed() {
         EngineExecutionResults results = run(SampleTests.class, "right", Map.of());
 
