@@ -82,9 +82,7 @@ class ArchiveIT {
         Path cache = directory.toRealPath().resolve("a cache");
         Path archives = cache.resolve("multipaxos");
         Path loaded = directory.resolve("loaded.log");
-        // Java 17 does not archive the classes of a jar whose path has spaces.
-        Path installed = Files.move(unpacked, directory.resolve("installed"));
-        String command = installed.resolve("bin/paxos").toString();
+        String command = unpacked.resolve("bin/paxos").toString();
         // At the lowest priority, the background process would starve while other tests run.
         Path nice = Files.writeString(directory.resolve("nice"), "#!/bin/sh\nshift 2\nexec \"$@\"\n");
         assertThat(nice.toFile().setExecutable(true)).isTrue();
