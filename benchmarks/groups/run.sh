@@ -12,5 +12,5 @@ if [ "${1:-}" = build ]; then
     exit
 fi
 require_build
-exec java -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dfile.encoding=UTF-8 \
+exec java -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
     -cp 'target/classes:target/lib/*' peerbench.GroupsRunner "$@"

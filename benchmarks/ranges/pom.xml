@@ -37,7 +37,7 @@
     <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-grpc</artifactId>
-      <version>0.8.5</version>
+      <version>${jetcd.version}</version>
       <exclusions>
         <exclusion>
           <groupId>*</groupId>
@@ -63,6 +63,7 @@
   </dependencies>
 
   <properties>
-    <grpc.version>1.70.0</grpc.version>
+    <!-- The modules of gRPC need equal versions, and grpc-protobuf and grpc-stub do not resolve in 1.87.0. -->
+    <grpc.version>1.86.0</grpc.version>
   </properties>
 </project>

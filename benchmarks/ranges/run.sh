@@ -13,5 +13,5 @@ if [ "${1:-}" = build ]; then
     exit
 fi
 require_build
-exec java -Xms512m -Xmx2g -Dfile.encoding=UTF-8 -Ddisk="$(disk)" \
+exec java -Xms512m -Xmx2g --enable-native-access=ALL-UNNAMED -Ddisk="$(disk)" \
     -cp 'target/classes:target/lib/*' peerbench.Maps "$@"

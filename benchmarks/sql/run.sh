@@ -15,5 +15,5 @@ fi
 require_build
 # Debian installs PostgreSQL outside the usual PATH.
 for bin in /usr/lib/postgresql/*/bin; do PATH=$PATH:$bin; done
-exec java -Xms512m -Xmx2g -Dfile.encoding=UTF-8 -Ddisk="$(disk)" ${CLIENT_JVM_FLAGS:-} \
+exec java -Xms512m -Xmx2g --enable-native-access=ALL-UNNAMED -Ddisk="$(disk)" ${CLIENT_JVM_FLAGS:-} \
     -cp 'target/classes:target/lib/*' peerbench.BankRunner "$@"

@@ -78,13 +78,15 @@ final class GroupsCluster implements AutoCloseable {
         flags.add("-XX:+ExitOnOutOfMemoryError");
         flags.add("-XX:+DisplayVMOutputToStderr");
         flags.add("-Dorg.slf4j.simpleLogger.defaultLogLevel=" + (system.isJRaft() ? "off" : "warn"));
+        flags.add(JvmFlags.NATIVE_ACCESS);
         String libraries = "target/lib/*";
         if (system.isJRaft()) {
             libraries = "../peers/jraft/target/lib/*";
             flags.add("-Dlogging.path=" + folder);
             flags.add("-Djava.io.tmpdir=" + folder);
+            flags.add(JvmFlags.UNSAFE);
             for (String open : List.of("jdk.internal.misc", "sun.nio.ch", "java.nio", "java.util", "java.lang")) {
-                flags.add("--add-opens=java.base/" + open + "=ALL-UNNAMED");
+                flags.add(JvmFlags.open(open));
             }
         } else if (!system.jars().isEmpty()) {
             libraries = String.join(":", Proc.jars(system.jars())) + ":" + libraries;

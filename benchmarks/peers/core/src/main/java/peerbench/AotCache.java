@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
  * cluster records a training run.
  *
  * <p>With {@code cds=true}, the file is a class archive of the system's JARs, without the benchmark's. With {@code
- * aot=true}, it is the ahead-of-time cache of Java 25, which holds all classes and also the profiles of hot methods.
+ * aot=true}, it is an ahead-of-time cache, which holds all classes and also the profiles of hot methods.
  */
 final class AotCache {
     /** The option of the cluster that trains. */

@@ -15,7 +15,7 @@ final class ThreadTimes {
      * {@code paxos} and {@code ideal}.
      */
     enum Job {
-        IO("paxos-netty.*|nioEventLoop.*"),
+        IO("paxos-netty.*|ideal-io.*"),
         JOURNAL("paxos-\\d+-storage|log"),
         PREALLOCATION("paxos-storage-.*"),
         APPLY("paxos-\\d+-apply"),

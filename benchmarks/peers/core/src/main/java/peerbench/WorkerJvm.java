@@ -15,18 +15,14 @@ import java.util.stream.Stream;
  * @param module the directory of the system's module, which has been built
  */
 record WorkerJvm(Path module, Env env) {
-    /** The packages of {@code java.base} that some systems need. */
-    private static final List<String> OPENED =
-            List.of("jdk.internal.misc", "sun.nio.ch", "java.nio", "java.util", "java.util.zip", "java.lang");
-
-    /** Returns the launcher of this process's JDK, or that of the JDK which the option {@code jdk} selects. */
+    /** Returns the launcher of this process's JDK, or that of the JDK in the directory {@code jdk}. */
     String java() throws IOException {
-        String version = env.option("jdk", "");
-        String home = version.isEmpty() ? System.getProperty("java.home") : System.getenv("JAVA_HOME_" + version);
-        if (home == null) {
-            throw new IOException("jdk=" + version + " needs the environment variable JAVA_HOME_" + version);
+        String home = env.option("jdk", System.getProperty("java.home"));
+        Path launcher = Path.of(home, "bin", "java");
+        if (!Files.isExecutable(launcher)) {
+            throw new IOException("jdk=" + home + " has no bin/java: name the directory of a JDK");
         }
-        return home + "/bin/java";
+        return launcher.toString();
     }
 
     List<String> flags() {
@@ -45,9 +41,7 @@ record WorkerJvm(Path module, Env env) {
         if (!tier.isEmpty()) {
             flags.add("-XX:TieredStopAtLevel=" + tier);
         }
-        if (!env.flag("aot", false)) { // A JVM with these flags refuses an ahead-of-time cache.
-            OPENED.forEach(name -> flags.add("--add-opens=java.base/" + name + "=ALL-UNNAMED"));
-        }
+        flags.add(JvmFlags.NATIVE_ACCESS);
         flags.add("-Dorg.slf4j.simpleLogger.defaultLogLevel=" + System.getProperty("worker.log", "warn"));
         return flags;
     }
