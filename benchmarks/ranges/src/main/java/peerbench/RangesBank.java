@@ -44,7 +44,8 @@ final class RangesBank implements Bank {
             List<String> words =
                     new ArrayList<>(List.of(folder.toString(), Integer.toString(id), Boolean.toString(isOnDisk)));
             words.addAll(founders);
-            nodes.add(Server.java(folder, List.of("-Xms512m", "-Xmx2g", JvmFlags.NATIVE_ACCESS), RangesNode.class, words));
+            nodes.add(Server.java(
+                    folder, List.of("-Xms512m", "-Xmx2g", JvmFlags.NATIVE_ACCESS), RangesNode.class, words));
         }
         for (Proc node : nodes) {
             node.answer(60, "start, see " + Server.log(folder));

@@ -36,7 +36,8 @@ final class PaxosSqlProcesses {
 
     private List<String> jvmFlags(int id) {
         String given = System.getenv().getOrDefault("MEMBER_JVM_FLAGS", "");
-        String all = "-Xmx1g " + JvmFlags.NATIVE_ACCESS + " " + given.replace("{member}", folder.getFileName() + "-" + id);
+        String all =
+                "-Xmx1g " + JvmFlags.NATIVE_ACCESS + " " + given.replace("{member}", folder.getFileName() + "-" + id);
         return List.of(all.strip().split("\\s+"));
     }
 

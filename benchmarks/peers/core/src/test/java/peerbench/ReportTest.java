@@ -11,7 +11,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ReportTest {
     @Test
-    void a_system_that_was_measured_in_two_versions_is_listed_with_the_parts_of_each(@TempDir Path directory) throws IOException {
+    void a_system_that_was_measured_in_two_versions_is_listed_with_the_parts_of_each(@TempDir Path directory)
+            throws IOException {
         for (String part : List.of("remote", "embedded", "start", "minute", "failures", "ranges", "links", "fleet")) {
             Files.writeString(directory.resolve(part + ".txt"), "variant=etcd version=3.5\nvariant=paxos version=1\n");
         }
@@ -21,6 +22,8 @@ class ReportTest {
 
         assertEquals(
                 List.of("- `etcd` 3.5", "- `jraft` 1.3 in `remote`; 1.4 in `start`, `failures`"),
-                Report.versions(new Published(directory)).stream().filter(line -> line.startsWith("- ")).toList());
+                Report.versions(new Published(directory)).stream()
+                        .filter(line -> line.startsWith("- "))
+                        .toList());
     }
 }
