@@ -56,6 +56,7 @@ final class MarkdownTable {
         return table;
     }
 
+    @SuppressWarnings("AnnotateFormatMethod") // The FormatMethod annotation is not on the class path.
     static String format(String pattern, Object... values) {
         return String.format(Locale.ROOT, pattern, values);
     }
