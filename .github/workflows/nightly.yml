@@ -42,10 +42,6 @@ jobs:
           cache: maven
       - if: matrix.step == 'tests'
         run: sudo apt-get update && sudo apt-get install -y --no-install-recommends strace prometheus
-      - if: matrix.step == 'windows'
-        run: sudo apt-get update && sudo apt-get install -y --no-install-recommends wine wine64
-      - if: matrix.step == 'windows'
-        uses: mamba-org/setup-micromamba@v2
       # The step ends before the job does, so that its log is uploaded after a timeout too.
       - run: JAVA_HOME_17="$JAVA_HOME_17_X64" bin/nightly ${{ matrix.step }}
         timeout-minutes: 340

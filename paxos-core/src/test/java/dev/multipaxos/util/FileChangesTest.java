@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Queue;
 import org.junit.jupiter.api.Test;
 
-/** Tests the retries with the errors that Windows reports. {@code bin/nightly windows} provokes real ones. */
+/** Tests the retries with the errors that Windows reports. */
 class FileChangesTest {
     private final Queue<IOException> errors = new ArrayDeque<>();
 
