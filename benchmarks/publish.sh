@@ -4,6 +4,7 @@
 #   ./publish.sh [PART...]
 set -eu
 cd "$(dirname "$0")"
+commit=
 parts='remote embedded start minute failures groups sql ranges links fleet idle'
 earlier=testing/compatibility/src/test/earlier
 release=$(tail -n 1 ../$earlier/releases.txt)
@@ -14,34 +15,6 @@ refuse() {
     exit 2
 }
 
-# Prints the commit, the date, the machine and the JDK of this run.
-circumstances() {
-    echo "commit $(git rev-parse --short HEAD) on $(date +%F). The machine had $(nproc) cores" \
-        "($(sed -n 's/^model name.*: //p' /proc/cpuinfo | head -n 1)) and" \
-        "$(free -g | awk '/^Mem/ { print $2 }') GiB of memory, and ran $(uname -sr | cut -d- -f1) with" \
-        "$(df --output=fstype . | tail -n 1) and JDK $(java --version | awk 'NR == 1 { print $2 }')."
-}
-
-congestion() {
-    echo "TCP used the congestion control \`$(cat /proc/sys/net/ipv4/tcp_congestion_control)\`," \
-        "send buffers of up to $(awk '{ print $3 / 2^20 }' /proc/sys/net/ipv4/tcp_wmem) MiB and" \
-        "receive buffers of up to $(awk '{ print $3 / 2^20 }' /proc/sys/net/ipv4/tcp_rmem) MiB."
-}
-
-wrap() {
-    fold -s -w 120 | sed 's/ $//'
-}
-
-# record_repetition PART: replaces the part's paragraph in run.txt, whose first paragraph describes the complete run.
-record_repetition() {
-    opening="The [part](../benchmarks/README.md#publishing-figures) \`$1\`"
-    {
-        awk -v RS= -v ORS='\n\n' -v opening="$opening" 'index($0, opening) != 1' published/run.txt
-        echo "$opening was instead measured at $(circumstances)$([ "$1" != links ] || echo " $(congestion)")" | wrap
-    } > target/run.txt
-    mv target/run.txt published/run.txt
-}
-
 for part; do
     case " $parts " in *" $part "*) ;; *) refuse "there is no part $part: use $parts" ;; esac
 done
@@ -50,18 +23,29 @@ command -v etcd > /dev/null || refuse "etcd is not on the PATH"
 case $(etcd --version) in *'etcd Version: 3.'[0-4].*) refuse "the etcd on the PATH is older than 3.5" ;; esac
 [ -z "$(git status --porcelain -- .. ':!../*.md' ':!published')" ] ||
     refuse "the figures must name a commit, so commit your changes first"
+if [ $# -gt 0 ]; then
+    commit=$(sed -n 's/^Measured at commit \([0-9a-f]*\).*/\1/p' published/run.txt)
+    git diff --quiet "$commit" HEAD -- '../paxos-*/src/main/*' '../extensions/*/src/main/*' ../pom.xml ||
+        refuse "the library has changed since $commit, so all parts must be measured again"
+fi
 
 ../bin/earlier-version "$release"
 (cd .. && mvn -q -B -ntp -Pcomparisons -Dmaven.test.skip -Dmaven.javadoc.skip -am package \
     -pl "$(printf ':peerbench-%s,' paxos ideal aeron etcd jgroups jraft microraft ratis zookeeper groups sql ranges)benchmarks")
 
-repeats=true
 if [ $# -eq 0 ]; then
-    repeats=false
     set -- $parts
     mkdir -p published
     rm -f published/*.txt
-    echo "Measured at $(circumstances) $(congestion)" | wrap > published/run.txt
+    {
+        echo "Measured at commit $(git rev-parse --short HEAD) on $(date +%F). The machine had $(nproc) cores" \
+            "($(sed -n 's/^model name.*: //p' /proc/cpuinfo | head -n 1)) and"
+        echo "$(free -g | awk '/^Mem/ { print $2 }') GiB of memory, and ran $(uname -sr | cut -d- -f1) with" \
+            "$(df --output=fstype . | tail -n 1) and JDK $(java --version | awk 'NR == 1 { print $2 }')."
+        echo "TCP used the congestion control \`$(cat /proc/sys/net/ipv4/tcp_congestion_control)\`," \
+            "send buffers of up to $(awk '{ print $3 / 2^20 }' /proc/sys/net/ipv4/tcp_wmem) MiB and" \
+            "receive buffers of up to $(awk '{ print $3 / 2^20 }' /proc/sys/net/ipv4/tcp_rmem) MiB."
+    } > published/run.txt
 fi
 
 # run DIRECTORY ARGUMENT...: appends the results of one benchmark to those of the current part.
@@ -142,7 +126,11 @@ for part; do
     rm -f "$results"
     if "$part"; then
         sed -E -e 's/jars=[^ @]*/jars=previous/' -e 's/[:,]steps=[^ @]*//' "$results" > "published/$part.txt"
-        if $repeats; then record_repetition "$part"; fi
+        if [ -n "$commit" ] && [ "$commit" != "$(git rev-parse --short HEAD)" ]; then
+            sed -i "/^The part \`$part\` /d" published/run.txt
+            echo "The part \`$part\` was measured with the same library and the benchmark of" \
+                "$(git rev-parse --short HEAD)." >> published/run.txt
+        fi
     else
         failed="$failed $part"
     fi

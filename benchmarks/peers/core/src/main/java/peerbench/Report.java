@@ -3,11 +3,8 @@ package peerbench;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -16,9 +13,6 @@ import java.util.stream.Collectors;
  * {@code <!-- NAME -->} and {@code <!-- end -->}.
  */
 final class Report {
-    private static final List<String> PARTS_WITH_PEERS =
-            List.of("remote", "embedded", "start", "minute", "failures", "ranges", "links", "fleet");
-
     private Report() {}
 
     /** Updates the pages of a checkout, and prints the comparison with the previous release. */
@@ -52,33 +46,20 @@ final class Report {
                 .print(System.out);
     }
 
-    /** Lists the versions of the other systems. If the parts were measured with different ones, it names the parts. */
-    static List<String> versions(Published published) throws IOException {
-        Map<String, Map<String, Set<String>>> partsByPeerAndVersion = new TreeMap<>();
-        for (String part : PARTS_WITH_PEERS) {
-            for (Map<String, String> row : published.rows(part)) {
-                if (row.containsKey("version")) {
-                    partsByPeerAndVersion
-                            .computeIfAbsent(Variant.parse(row.get("variant")).peer(), _ -> new TreeMap<>())
-                            .computeIfAbsent(row.get("version"), _ -> new LinkedHashSet<>())
-                            .add(part);
-                }
-            }
+    private static List<String> versions(Published published) throws IOException {
+        Map<String, String> versions = new TreeMap<>();
+        for (String part : List.of("remote", "embedded", "failures")) {
+            published.rows(part).stream()
+                    .filter(row -> row.containsKey("version"))
+                    .forEach(row ->
+                            versions.put(Variant.parse(row.get("variant")).peer(), row.get("version")));
         }
-        partsByPeerAndVersion.keySet().removeIf(peer -> peer.startsWith("paxos") || peer.equals("ideal"));
-        List<String> lines = new ArrayList<>(List.of("The other systems had these versions:", ""));
-        partsByPeerAndVersion.forEach((peer, versions) -> lines.add("- `" + peer + "` " + describe(versions)));
-        lines.add("");
-        return lines;
-    }
-
-    private static String describe(Map<String, Set<String>> partsByVersion) {
-        if (partsByVersion.size() == 1) {
-            return partsByVersion.keySet().iterator().next();
-        }
-        return partsByVersion.entrySet().stream()
-                .map(version -> version.getKey() + " in `" + String.join("`, `", version.getValue()) + "`")
-                .collect(Collectors.joining("; "));
+        versions.keySet().removeAll(List.of("paxos", "ideal"));
+        return List.of(
+                "The other systems had these versions:",
+                versions.entrySet().stream()
+                        .map(peer -> "`" + peer.getKey() + "` " + peer.getValue())
+                        .collect(Collectors.joining(", ", "", ".")));
     }
 
     private static void update(Path page, Map<String, List<String>> tables) throws IOException {
