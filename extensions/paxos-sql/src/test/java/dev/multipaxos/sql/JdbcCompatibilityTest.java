@@ -236,6 +236,25 @@ class JdbcCompatibilityTest {
                         "NULL",
                         "0",
                         "-1",
+                        "127",
+                        "128",
+                        "-128",
+                        "-129",
+                        "32767",
+                        "32768",
+                        "-32768",
+                        "-32769",
+                        "-2147483648",
+                        "-2147483649",
+                        "4294967296",
+                        "127.9",
+                        "-128.9",
+                        "2147483647.5",
+                        "2147483648.0",
+                        "-9e999",
+                        "'128'",
+                        "'4294967296 bytes'",
+                        "CAST('32768' AS BLOB)",
                         "2147483647",
                         "2147483648",
                         "-9223372036854775808",
@@ -275,9 +294,41 @@ class JdbcCompatibilityTest {
                         r -> r.getDouble(1),
                         r -> r.getBigDecimal(1),
                         r -> r.getInt(1) + " " + r.wasNull(),
+                        r -> r.getObject(1, String.class),
+                        r -> r.getObject(1, byte[].class),
+                        r -> r.getObject(1, BigDecimal.class),
+                        r -> readUnlessNull(r, Boolean.class),
+                        r -> readUnlessNull(r, Integer.class),
+                        r -> readUnlessNull(r, Long.class),
+                        r -> readUnlessNull(r, Float.class),
+                        r -> readUnlessNull(r, Double.class),
                         r -> r.getMetaData().getColumnType(1),
                         r -> r.getMetaData().getColumnTypeName(1),
                         r -> r.getMetaData().getColumnClassName(1)));
+    }
+
+    /** For NULL, sqlite-jdbc fails or returns false, whereas this driver returns null as JDBC specifies. */
+    private static Object readUnlessNull(ResultSet row, Class<?> type) throws SQLException {
+        return row.getObject(1) == null ? "NULL" : row.getObject(1, type);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "java.lang.Byte, -128, 127",
+        "java.lang.Short, -32768, 32767",
+        "java.lang.Integer, -2147483648, 2147483647"
+    })
+    void a_number_that_does_not_fit_its_type_is_refused(Class<?> type, long min, long max) throws Exception {
+        Use<ResultSet> getter =
+                r -> type == Byte.class ? r.getByte("n") : type == Short.class ? r.getShort("n") : r.getInt("n");
+        for (Use<ResultSet> read : List.of(getter, r -> r.getObject("n", type))) {
+            for (long fits : List.of(min, max)) {
+                assertThat(select(ours, fits + " AS n", s -> {}, read)).hasToString(Long.toString(fits));
+            }
+            for (Object beyond : List.of(min - 1, max + 1, max + 1.5, 1L << 32)) {
+                assertState("22003", () -> select(ours, beyond + " AS n", s -> {}, read));
+            }
+        }
     }
 
     @Test
@@ -463,6 +514,7 @@ class JdbcCompatibilityTest {
                     m -> rows(m.getExportedKeys(null, null, "parent")),
                     m -> rows(m.getIndexInfo(null, null, "child", false, false)),
                     m -> rows(m.getTypeInfo()),
+                    m -> rows(m.getTableTypes()),
                     m -> rows(m.getSchemas()),
                     m -> rows(m.getCatalogs()),
                     DatabaseMetaData::getSQLKeywords,

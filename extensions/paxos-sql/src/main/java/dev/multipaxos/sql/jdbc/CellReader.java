@@ -59,9 +59,9 @@ final class CellReader {
             to(String.class, (cell, dates) -> toText(cell)),
             to(byte[].class, (cell, dates) -> toBytes(cell)),
             to(Boolean.class, (cell, dates) -> toBoolean(cell)),
-            to(Byte.class, (cell, dates) -> (byte) toLong(number(cell))),
-            to(Short.class, (cell, dates) -> (short) toLong(number(cell))),
-            to(Integer.class, (cell, dates) -> (int) toLong(number(cell))),
+            to(Byte.class, (cell, dates) -> toByte(number(cell))),
+            to(Short.class, (cell, dates) -> toShort(number(cell))),
+            to(Integer.class, (cell, dates) -> toInt(number(cell))),
             to(Long.class, (cell, dates) -> toLong(number(cell))),
             to(Float.class, (cell, dates) -> (float) toDouble(number(cell))),
             to(Double.class, (cell, dates) -> toDouble(number(cell))),
@@ -166,7 +166,30 @@ final class CellReader {
     }
 
     static boolean toBoolean(Cell cell) {
-        return (int) toLong(cell) != 0;
+        return toLong(cell) != 0;
+    }
+
+    static byte toByte(Cell cell) throws SQLException {
+        return (byte) toLongWithin(cell, Byte.MIN_VALUE, Byte.MAX_VALUE, "a byte");
+    }
+
+    static short toShort(Cell cell) throws SQLException {
+        return (short) toLongWithin(cell, Short.MIN_VALUE, Short.MAX_VALUE, "a short");
+    }
+
+    static int toInt(Cell cell) throws SQLException {
+        return (int) toLongWithin(cell, Integer.MIN_VALUE, Integer.MAX_VALUE, "an int");
+    }
+
+    private static long toLongWithin(Cell cell, long min, long max, String type) throws SQLException {
+        long value = toLong(cell);
+        if (value < min || value > max) {
+            throw SqlErrors.of(
+                    "22003",
+                    "cannot read " + describe(cell) + " as " + type + ", whose range is " + min + " to " + max
+                            + ": read it as a wider type");
+        }
+        return value;
     }
 
     /**

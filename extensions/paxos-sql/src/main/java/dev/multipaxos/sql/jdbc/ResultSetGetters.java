@@ -64,7 +64,7 @@ abstract class ResultSetGetters extends ReadOnlyResultSet {
 
     @Override
     public byte getByte(int column) throws SQLException {
-        return (byte) getLong(column);
+        return CellReader.toByte(cell(column));
     }
 
     @Override
@@ -74,7 +74,7 @@ abstract class ResultSetGetters extends ReadOnlyResultSet {
 
     @Override
     public short getShort(int column) throws SQLException {
-        return (short) getLong(column);
+        return CellReader.toShort(cell(column));
     }
 
     @Override
@@ -84,7 +84,7 @@ abstract class ResultSetGetters extends ReadOnlyResultSet {
 
     @Override
     public int getInt(int column) throws SQLException {
-        return (int) getLong(column);
+        return CellReader.toInt(cell(column));
     }
 
     @Override
