@@ -97,21 +97,42 @@ class DifferentialTest {
         assertThat(seen.get(2).outcomes()).contains("[[1]]");
     }
 
-    /** Both parents match the child, so SQLite counts a violation although the cascade has deleted the child. */
+    /** The child's 1 references the number, and not the text. {@link MixedSqliteVersionsTest} has SQLite 3.54. */
     @Test
-    void a_delete_that_violates_a_cascading_foreign_key_has_no_effect(@TempDir Path directory) throws SQLException {
+    void a_delete_cascades_only_to_children_that_equal_the_parent_in_its_affinity(@TempDir Path directory)
+            throws SQLException {
         List<String> statements = List.of(
                 "CREATE TABLE parent(id UNIQUE)",
                 "CREATE TABLE child(id INTEGER REFERENCES parent(id) ON DELETE CASCADE)",
                 "INSERT INTO parent VALUES(1), ('1'), (3)",
                 "INSERT INTO child VALUES(1)",
                 "DELETE FROM parent WHERE +id > 2",
-                "SELECT count(*) FROM parent");
+                "SELECT typeof(parent.id), child.id FROM parent, child");
 
         List<Observation> seen =
                 compare(1, directory, List.of(new TransactionPlan(0, Api.IMMEDIATE, true, false, true, statements)));
 
-        assertThat(seen.get(0).outcomes().get(4)).contains("FOREIGN KEY");
+        assertThat(seen.get(0).outcomes().get(4)).isEqualTo(Outcomes.changed(2));
+        assertThat(seen.get(0).outcomes().get(5)).isEqualTo(Outcomes.rows(List.of(List.of("integer", 1))));
+    }
+
+    /** The cascade deletes the child, and so leaves the grandchild without a parent. */
+    @Test
+    void a_delete_that_violates_a_cascading_foreign_key_has_no_effect(@TempDir Path directory) throws SQLException {
+        List<String> statements = List.of(
+                "CREATE TABLE parent(id UNIQUE)",
+                "CREATE TABLE child(id UNIQUE REFERENCES parent(id) ON DELETE CASCADE)",
+                "CREATE TABLE grandchild(id REFERENCES child(id))",
+                "INSERT INTO parent VALUES(1), (2), (3)",
+                "INSERT INTO child VALUES(2)",
+                "INSERT INTO grandchild VALUES(2)",
+                "DELETE FROM parent WHERE +id > 1",
+                "SELECT count(*) FROM parent, child");
+
+        List<Observation> seen =
+                compare(1, directory, List.of(new TransactionPlan(0, Api.IMMEDIATE, true, false, true, statements)));
+
+        assertThat(seen.get(0).outcomes().get(6)).contains("FOREIGN KEY");
         assertThat(seen.get(0).outcomes()).contains("[[3]]");
     }
 

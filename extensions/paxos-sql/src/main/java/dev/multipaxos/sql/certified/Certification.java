@@ -25,12 +25,15 @@ final class Certification {
 
     private final Statements statements;
     private final LastChanges lastChanges;
+    private final ForeignKeyEmulator foreignKeys;
     private final CrashPoints crashPoints;
     private long reportedSchema;
 
-    Certification(Statements statements, LastChanges lastChanges, CrashPoints crashPoints) {
+    Certification(
+            Statements statements, LastChanges lastChanges, ForeignKeyEmulator foreignKeys, CrashPoints crashPoints) {
         this.statements = statements;
         this.lastChanges = lastChanges;
+        this.foreignKeys = foreignKeys;
         this.crashPoints = crashPoints;
     }
 
@@ -139,8 +142,9 @@ final class Certification {
 
     private Reply write(long slot, Schema schema, List<Step> steps) throws SQLException {
         // Use a savepoint for several writes or a cascading delete. A single-row write is atomic by itself, but a
-        // failed cascade may not be.
-        boolean several = steps.size() > 1
+        // failed cascade may not be, and an emulated foreign key fails after its statement.
+        boolean several = foreignKeys.start()
+                || steps.size() > 1
                 || steps.stream()
                         .anyMatch(step -> step.getDeleted()
                                 && !schema.tables()
@@ -153,6 +157,7 @@ final class Certification {
         try {
             for (Step step : steps) {
                 write(schema.tables().get(step.getTable()), step);
+                foreignKeys.endStatement();
                 crashPoints.reached("a step is written");
             }
         } catch (SQLException e) {

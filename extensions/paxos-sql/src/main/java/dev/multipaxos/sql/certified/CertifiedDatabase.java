@@ -54,6 +54,7 @@ public final class CertifiedDatabase {
     private final Statements own;
     private final Statements users;
     private final WorkLimit workLimit;
+    private final ForeignKeyEmulator foreignKeys;
     private final Certification certification;
     private final Migrations migrations;
     private Schema schema;
@@ -67,13 +68,15 @@ public final class CertifiedDatabase {
         workLimit = new WorkLimit(
                 connection, Runtime.getRuntime().maxMemory(), System::nanoTime, file.toFile()::getUsableSpace);
         lastChanges.read(own);
-        certification = new Certification(own, lastChanges, crashPoints);
-        migrations = new Migrations(own);
+        foreignKeys = new ForeignKeyEmulator(connection);
+        certification = new Certification(own, lastChanges, foreignKeys, crashPoints);
+        migrations = new Migrations(own, foreignKeys);
         schema = readSchema();
         migrations.createTriggers(schema);
     }
 
     private Schema readSchema() throws SQLException {
+        foreignKeys.readSchema();
         return Schema.read(own.connection(), Connections.number(own.get("SELECT count(*) FROM paxos_migration")));
     }
 
@@ -87,6 +90,7 @@ public final class CertifiedDatabase {
         if (command.hasCommit()) {
             return certification.execute(at.slot(), schema, command.getCommit());
         }
+        foreignKeys.stop();
         Reply result = migrations.execute(at.slot(), at.logTime(), schema, command.getMigrate());
         if (result.hasCommitted()) {
             users.clear();
@@ -104,6 +108,7 @@ public final class CertifiedDatabase {
 
     /** Drops the change-capture triggers and clears the cached prepared statements, before the upgrade to format 2. */
     public void retire() throws SQLException {
+        foreignKeys.stop();
         users.clear();
         own.clear();
         migrations.dropTriggers(schema);
@@ -125,6 +130,7 @@ public final class CertifiedDatabase {
                 new SpeculativeTransaction(users, changeCapture, schema, workLimit, readOnly);
         T result = null;
         Throwable thrown = null;
+        foreignKeys.stop(); // A trial run may follow this member's SQLite, because only its changed rows are proposed.
         try {
             own.run("BEGIN");
         } catch (SQLException e) {

@@ -21,10 +21,12 @@ import org.sqlite.SQLiteConnection;
  */
 final class Migrations {
     private final Statements statements;
+    private final ForeignKeyEmulator foreignKeys;
     private final String engine; // the version of SQLite
 
-    Migrations(Statements statements) throws SQLException {
+    Migrations(Statements statements, ForeignKeyEmulator foreignKeys) throws SQLException {
         this.statements = statements;
+        this.foreignKeys = foreignKeys;
         this.engine = ((SQLiteConnection) statements.connection()).libversion();
     }
 
@@ -135,8 +137,10 @@ final class Migrations {
             return differs(migration, "cannot be carried out: " + Connections.briefMessage(e), e);
         }
         try (statement) {
-            AddedCheck check = AddedCheck.of(SqlText.statements(sql).get(0));
+            SqlText parsed = SqlText.statements(sql).get(0);
+            AddedCheck check = AddedCheck.of(parsed);
             if (check == null) {
+                foreignKeys.beforeSchemaChange(parsed);
                 statement.execute();
             } else if (check.isViolated(connection, logTime)) {
                 return "constraint failed"; // SQLite's message

@@ -49,8 +49,8 @@ record Schema(long number, List<Table> tables) {
         for (int i = 0; i < names.size(); i++) {
             numbers.put(SqlText.folded(names.get(i)), i);
         }
-        List<List<Integer>> followers = followers(connection, names, numbers, ForeignKey::actsOnDelete);
-        List<List<Integer>> cascades = followers(connection, names, numbers, ForeignKey::cascadesOnDelete);
+        List<List<Integer>> followers = followers(connection, names, numbers, Reference::actsOnDelete);
+        List<List<Integer>> cascades = followers(connection, names, numbers, Reference::cascadesOnDelete);
         List<Table> tables = new ArrayList<>();
         for (int i = 0; i < names.size(); i++) {
             tables.add(table(connection, i, names.get(i), followers.get(i), cascades.get(i)));
@@ -156,12 +156,12 @@ record Schema(long number, List<Table> tables) {
      * actions, directly or transitively.
      */
     private static List<List<Integer>> followers(
-            Connection connection, List<String> names, Map<String, Integer> numbers, Predicate<ForeignKey> acts)
+            Connection connection, List<String> names, Map<String, Integer> numbers, Predicate<Reference> acts)
             throws SQLException {
         List<List<Integer>> direct = new ArrayList<>();
         names.forEach(name -> direct.add(new ArrayList<>()));
         for (int child = 0; child < names.size(); child++) {
-            for (ForeignKey foreign : foreignKeys(connection, names.get(child))) {
+            for (Reference foreign : foreignKeys(connection, names.get(child))) {
                 Integer parent = numbers.get(SqlText.folded(foreign.parent()));
                 if (parent != null && acts.test(foreign)) {
                     direct.get(parent).add(child);
@@ -189,7 +189,7 @@ record Schema(long number, List<Table> tables) {
      * @param parent the referenced table
      * @param onDelete the action when the parent row is deleted
      */
-    private record ForeignKey(String parent, String onDelete) {
+    private record Reference(String parent, String onDelete) {
         boolean actsOnDelete() {
             return cascadesOnDelete() || onDelete.startsWith("SET ");
         }
@@ -199,12 +199,12 @@ record Schema(long number, List<Table> tables) {
         }
     }
 
-    private static List<ForeignKey> foreignKeys(Connection connection, String table) throws SQLException {
-        List<ForeignKey> keys = new ArrayList<>();
+    private static List<Reference> foreignKeys(Connection connection, String table) throws SQLException {
+        List<Reference> keys = new ArrayList<>();
         try (Statement statement = connection.createStatement();
                 ResultSet rows = statement.executeQuery("PRAGMA foreign_key_list(" + SqlText.quoted(table) + ")")) {
             while (rows.next()) {
-                keys.add(new ForeignKey(rows.getString("table"), rows.getString("on_delete")));
+                keys.add(new Reference(rows.getString("table"), rows.getString("on_delete")));
             }
         }
         return keys;

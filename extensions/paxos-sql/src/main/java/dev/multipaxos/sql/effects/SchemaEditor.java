@@ -17,10 +17,10 @@ import org.sqlite.SQLiteException;
  * table again only if another connection changes the schema version. A connection can therefore be given a schema of
  * its own, such as one without triggers, while the file keeps the real one.
  */
-final class SchemaEditor {
+public final class SchemaEditor {
     private final StatementCache statements;
 
-    SchemaEditor(StatementCache statements) {
+    public SchemaEditor(StatementCache statements) {
         this.statements = statements;
     }
 
@@ -31,7 +31,7 @@ final class SchemaEditor {
      * @param substitutes rows to see in their place
      * @return whether any object is ignored
      */
-    boolean hide(String condition, List<Row> substitutes) throws SQLException {
+    public boolean hide(String condition, List<Row> substitutes) throws SQLException {
         List<Row> hidden = statements.rows(
                 "SELECT rowid, type, name, tbl_name, rootpage, sql FROM main.sqlite_schema WHERE " + condition);
         if (hidden.isEmpty()) {
@@ -73,7 +73,7 @@ final class SchemaEditor {
     }
 
     /** Makes this connection parse the schema that the file has now. */
-    void reload() throws SQLException {
+    public void reload() throws SQLException {
         statements.clear();
         statements.runOnce("PRAGMA writable_schema=RESET");
         statements.runOnce("SELECT 1 FROM main.sqlite_schema LIMIT 1");

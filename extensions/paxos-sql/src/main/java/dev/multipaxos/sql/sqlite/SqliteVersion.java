@@ -35,12 +35,9 @@ public final class SqliteVersion {
     }
 
     static void check(String version) throws IOException {
-        int[] parts = Arrays.stream(version.split("\\.", -1))
-                .mapToInt(Integer::parseInt)
-                .toArray();
-        boolean fixed = isAtLeast(parts, 3, 51, 3)
-                || (isAtLeast(parts, 3, 50, 7) && !isAtLeast(parts, 3, 51, 0))
-                || (isAtLeast(parts, 3, 44, 6) && !isAtLeast(parts, 3, 45, 0));
+        boolean fixed = isAtLeast(version, 3, 51, 3)
+                || (isAtLeast(version, 3, 50, 7) && !isAtLeast(version, 3, 51, 0))
+                || (isAtLeast(version, 3, 44, 6) && !isAtLeast(version, 3, 45, 0));
         if (!fixed) {
             throw new IOException("SQLite " + version + " has the WAL-reset bug, which can corrupt the database. Use"
                     + " org.xerial:sqlite-jdbc 3.51.3.0 or later. Spring Boot manages that version: override it with"
@@ -49,7 +46,11 @@ public final class SqliteVersion {
         }
     }
 
-    private static boolean isAtLeast(int[] version, int... oldest) {
-        return Arrays.compare(version, oldest) >= 0;
+    /** {@return whether a version of SQLite, such as 3.51.3, is the given one or a later one} */
+    public static boolean isAtLeast(String version, int... oldest) {
+        int[] parts = Arrays.stream(version.split("\\.", -1))
+                .mapToInt(Integer::parseInt)
+                .toArray();
+        return Arrays.compare(parts, oldest) >= 0;
     }
 }

@@ -50,7 +50,7 @@ class TrialLimitsTest {
         Function.create(connection, ChangeCapture.NAME, changeCapture);
         Connections.run(connection, "CREATE TABLE t(id INTEGER PRIMARY KEY)");
         Schema schema = Schema.read(connection, 1);
-        new Migrations(statements).createTriggers(schema);
+        new Migrations(statements, new ForeignKeyEmulator(connection)).createTriggers(schema);
         WorkLimit workLimit = new WorkLimit(connection, HEAP_BYTES, nanoTime, freeDiskBytes);
         workLimit.limit();
         changeCapture.begin(workLimit);
