@@ -7,9 +7,7 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import javax.sql.DataSource;
 import org.springframework.boot.Banner;
-import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
-import org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration;
-import org.springframework.boot.autoconfigure.jdbc.JdbcTemplateAutoConfiguration;
+import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.logging.LoggingSystem;
 import org.springframework.context.ApplicationContextInitializer;
@@ -20,6 +18,7 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /** Starts Spring Boot applications, so that each framework is configured as it is in a typical application. */
 final class Applications {
+    static final boolean IS_SPRING_BOOT_3 = SpringBootVersion.getVersion().startsWith("3.");
 
     static {
         System.setProperty(LoggingSystem.SYSTEM_PROPERTY, LoggingSystem.NONE);
@@ -29,7 +28,7 @@ final class Applications {
         Logger.getLogger("").setLevel(Level.WARNING);
     }
 
-    @ImportAutoConfiguration({DataSourceAutoConfiguration.class, JdbcTemplateAutoConfiguration.class})
+    @AutoConfigured({"DataSourceAutoConfiguration", "JdbcTemplateAutoConfiguration"})
     static class Jdbc {}
 
     private Applications() {}

@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.hibernate.Session;
 import org.hibernate.SessionEventListener;
 import org.hibernate.SessionFactory;
+import org.hibernate.StaleStateException;
 import org.hibernate.community.dialect.SQLiteDialect;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.exception.ConstraintViolationException;
@@ -28,9 +29,7 @@ import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
-import org.springframework.boot.autoconfigure.domain.EntityScan;
-import org.springframework.boot.autoconfigure.orm.jpa.HibernateJpaAutoConfiguration;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 
@@ -40,8 +39,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 @Tag("extended")
 class HibernateIT {
 
-    @EntityScan(basePackageClasses = Product.class)
-    @ImportAutoConfiguration(HibernateJpaAutoConfiguration.class)
+    @AutoConfigurationPackage(basePackageClasses = Product.class)
+    @AutoConfigured("HibernateJpaAutoConfiguration")
     static class Application {}
 
     private static ConfigurableApplicationContext application;
@@ -65,6 +64,8 @@ class HibernateIT {
                 deployment,
                 Application.class,
                 "spring.jpa.hibernate.ddl-auto=" + schemaAction,
+                // Otherwise Hibernate 7.4 creates the identity column without a type, also with plain sqlite-jdbc.
+                "spring.jpa.properties.hibernate.column_ordering_strategy=legacy",
                 "spring.jpa.properties.hibernate.hbm2ddl.halt_on_error=true",
                 "spring.jpa.properties.hibernate.jdbc.batch_size=50");
     }
@@ -135,7 +136,7 @@ class HibernateIT {
         assertThatThrownBy(() -> sessions.inTransaction(session -> session.merge(stale)))
                 .isInstanceOf(OptimisticLockException.class);
         assertThatThrownBy(() -> sessions.inStatelessTransaction(session -> session.update(stale)))
-                .hasCauseInstanceOf(OptimisticLockException.class);
+                .hasRootCauseInstanceOf(StaleStateException.class);
 
         assertThat(product(stale.id).sold).isEqualTo(1);
     }

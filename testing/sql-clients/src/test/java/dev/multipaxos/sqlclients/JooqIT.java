@@ -31,9 +31,6 @@ import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
-import org.springframework.boot.autoconfigure.jdbc.DataSourceTransactionManagerAutoConfiguration;
-import org.springframework.boot.autoconfigure.jooq.JooqAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.dao.DuplicateKeyException;
 
@@ -44,7 +41,10 @@ import org.springframework.dao.DuplicateKeyException;
 class JooqIT {
     private static final Table<Record> QUEUE = table(name("queue"));
     private static final Table<Record> TICKET = table(name("ticket"));
+
+    @SuppressWarnings("removal") // jOOQ 3.19, which Spring Boot 3 selects, lacks the replacement.
     private static final Field<Integer> ID = field(name("id"), SQLDataType.INTEGER.identity(true));
+
     private static final Field<String> NAME =
             field(name("name"), SQLDataType.VARCHAR(20).notNull());
     private static final Field<Integer> LENGTH = field(name("length"), SQLDataType.INTEGER.notNull());
@@ -52,7 +52,7 @@ class JooqIT {
     private static final Field<LocalDate> DUE = field(name("due"), SQLDataType.LOCALDATE);
     private static final Field<LocalDateTime> OPENED = field(name("opened"), SQLDataType.LOCALDATETIME);
 
-    @ImportAutoConfiguration({DataSourceTransactionManagerAutoConfiguration.class, JooqAutoConfiguration.class})
+    @AutoConfigured({"DataSourceTransactionManagerAutoConfiguration", "JooqAutoConfiguration"})
     static class Application {}
 
     private static ConfigurableApplicationContext application;

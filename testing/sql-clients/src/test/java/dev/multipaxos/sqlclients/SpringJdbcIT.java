@@ -16,10 +16,6 @@ import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
-import org.springframework.boot.autoconfigure.jdbc.DataSourceTransactionManagerAutoConfiguration;
-import org.springframework.boot.autoconfigure.sql.init.SqlInitializationAutoConfiguration;
-import org.springframework.boot.autoconfigure.transaction.TransactionAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Import;
 import org.springframework.dao.ConcurrencyFailureException;
@@ -42,10 +38,10 @@ class SpringJdbcIT {
     private static final int BALANCE = 1_000_000;
 
     @Import(Bank.class)
-    @ImportAutoConfiguration({
-        DataSourceTransactionManagerAutoConfiguration.class,
-        TransactionAutoConfiguration.class,
-        SqlInitializationAutoConfiguration.class
+    @AutoConfigured({
+        "DataSourceTransactionManagerAutoConfiguration",
+        "TransactionAutoConfiguration",
+        "DataSourceInitializationAutoConfiguration"
     })
     static class Application {}
 

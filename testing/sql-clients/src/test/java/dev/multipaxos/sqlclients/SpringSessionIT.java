@@ -14,9 +14,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.springframework.boot.autoconfigure.session.JdbcSessionDataSourceScriptDatabaseInitializer;
-import org.springframework.boot.autoconfigure.session.JdbcSessionProperties;
-import org.springframework.boot.sql.init.DatabaseInitializationMode;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.sql.init.AbstractScriptDatabaseInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -42,17 +41,30 @@ class SpringSessionIT {
     }
 
     @BeforeEach
-    void start() throws SQLException {
+    void start() throws SQLException, ReflectiveOperationException {
         Applications.emptyDatabase(deployment);
-        application = Applications.start(deployment, Applications.Jdbc.class);
+        application =
+                Applications.start(deployment, Applications.Jdbc.class, "spring.session.jdbc.initialize-schema=always");
         DataSource dataSource = application.getBean(DataSource.class);
-        JdbcSessionProperties properties = new JdbcSessionProperties();
-        properties.setInitializeSchema(DatabaseInitializationMode.ALWAYS);
         // Spring Boot detects the database, and selects schema-sqlite.sql.
-        new JdbcSessionDataSourceScriptDatabaseInitializer(dataSource, properties).initializeDatabase();
+        schemaInitializer(dataSource).initializeDatabase();
         jdbc = application.getBean(JdbcTemplate.class);
         repository =
                 new JdbcIndexedSessionRepository(jdbc, new TransactionTemplate(new JdbcTransactionManager(dataSource)));
+    }
+
+    /** Creates the initializer that Spring Boot configures only in a web application. */
+    private AbstractScriptDatabaseInitializer schemaInitializer(DataSource dataSource)
+            throws ReflectiveOperationException {
+        String prefix = Applications.IS_SPRING_BOOT_3
+                ? "org.springframework.boot.autoconfigure.session."
+                : "org.springframework.boot.session.jdbc.autoconfigure.";
+        Object properties = Binder.get(application.getEnvironment())
+                .bindOrCreate("spring.session.jdbc", Class.forName(prefix + "JdbcSessionProperties"));
+        return Class.forName(prefix + "JdbcSessionDataSourceScriptDatabaseInitializer")
+                .asSubclass(AbstractScriptDatabaseInitializer.class)
+                .getConstructor(DataSource.class, properties.getClass())
+                .newInstance(dataSource, properties);
     }
 
     @AfterEach

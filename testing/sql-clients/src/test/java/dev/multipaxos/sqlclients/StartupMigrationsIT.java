@@ -6,19 +6,16 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
-import org.springframework.boot.autoconfigure.flyway.FlywayAutoConfiguration;
-import org.springframework.boot.autoconfigure.liquibase.LiquibaseAutoConfiguration;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Tests the Spring Boot properties that run migrations when an application starts. */
 @Tag("extended")
 class StartupMigrationsIT {
 
-    @ImportAutoConfiguration(FlywayAutoConfiguration.class)
+    @AutoConfigured("FlywayAutoConfiguration")
     static class WithFlyway {}
 
-    @ImportAutoConfiguration(LiquibaseAutoConfiguration.class)
+    @AutoConfigured("LiquibaseAutoConfiguration")
     static class WithLiquibase {}
 
     private final ProcessCluster cluster = ProcessCluster.SHARED;
