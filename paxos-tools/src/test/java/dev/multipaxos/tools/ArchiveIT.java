@@ -82,9 +82,7 @@ class ArchiveIT {
         Path cache = directory.toRealPath().resolve("a cache");
         Path archives = cache.resolve("multipaxos");
         Path loaded = directory.resolve("loaded.log");
-        // Java 17 does not archive the classes of a jar whose path has spaces.
-        Path installed = Files.move(unpacked, directory.resolve("installed"));
-        String command = installed.resolve("bin/paxos").toString();
+        String command = unpacked.resolve("bin/paxos").toString();
         // At the lowest priority, the background process would starve while other tests run.
         Path nice = Files.writeString(directory.resolve("nice"), "#!/bin/sh\nshift 2\nexec \"$@\"\n");
         assertThat(nice.toFile().setExecutable(true)).isTrue();
@@ -124,14 +122,14 @@ class ArchiveIT {
         String command = unpacked.resolve("bin/paxos").toString();
         Result without = run(directory, Map.of("JAVA_HOME", directory.toString()), command, "--help");
         assertThat(without.code()).isEqualTo(2);
-        assertThat(without.output()).contains(directory + "/bin/java does not run: install Java 17");
+        assertThat(without.output()).contains(directory + "/bin/java does not run: install Java 25");
 
         Path old = Files.createDirectories(directory.resolve("bin")).resolve("java");
         Files.writeString(old, "#!/bin/sh\necho 'java version \"1.8.0_392\"' >&2\n");
         assertThat(old.toFile().setExecutable(true)).isTrue();
         assertThat(run(directory, Map.of("JAVA_HOME", directory.toString()), command, "--help")
                         .output())
-                .contains("is Java 8: install Java 17");
+                .contains("is Java 8: install Java 25");
 
         Files.delete(unpacked.resolve("lib/paxos.jar"));
         assertThat(run(directory, Map.of(), command, "--help").output()).contains("paxos.jar is missing");
