@@ -52,6 +52,7 @@ final class ListenerBeans implements SmartInitializingSingleton {
         return order == null ? Ordered.LOWEST_PRECEDENCE : order.value();
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private <L> L standIn(Class<L> type, String name) {
         Backlog backlog = new Backlog();
         CompletableFuture<L> bean = new CompletableFuture<>();

@@ -90,7 +90,7 @@ final class TextWorkload implements Workload {
             }
         });
         Collections.sort(found);
-        return found;
+        return Collections.unmodifiableList(found);
     }
 
     private static void addLines(List<Line> lines, String name, Path file) throws IOException {
