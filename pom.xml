@@ -113,10 +113,10 @@
     <netty.oldest.version>4.1.85.Final</netty.oldest.version>
     <slf4j.oldest.version>1.7.36</slf4j.oldest.version>
     <logback.oldest.version>1.2.13</logback.oldest.version>
-    <jackson.oldest.version>2.14.1</jackson.oldest.version>
+    <jackson.oldest.version>3.1.0</jackson.oldest.version>
 
     <!-- Examples and tools -->
-    <jackson.version>2.22.4</jackson.version>
+    <jackson.version>3.3.1</jackson.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <picocli.version>4.7.7</picocli.version>
 
@@ -271,12 +271,12 @@
         </exclusions>
       </dependency>
       <dependency>
-        <groupId>com.fasterxml.jackson.core</groupId>
+        <groupId>tools.jackson.core</groupId>
         <artifactId>jackson-core</artifactId>
         <version>${jackson.version}</version>
       </dependency>
       <dependency>
-        <groupId>com.fasterxml.jackson.core</groupId>
+        <groupId>tools.jackson.core</groupId>
         <artifactId>jackson-databind</artifactId>
         <version>${jackson.version}</version>
       </dependency>

@@ -14,6 +14,11 @@
   <name>Multipaxos :: Codecs</name>
   <description>Codecs for JSON and Protocol Buffers</description>
 
+  <properties>
+    <!-- Spring Boot 3.5 selects this version, which is older than Jackson asks for. See FormatIntrospector. -->
+    <jackson.annotations.oldest.version>2.21</jackson.annotations.oldest.version>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.multipaxos</groupId>
@@ -21,18 +26,8 @@
       <scope>provided</scope>
     </dependency>
     <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
+      <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.datatype</groupId>
-      <artifactId>jackson-datatype-jdk8</artifactId>
-      <version>${jackson.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.datatype</groupId>
-      <artifactId>jackson-datatype-jsr310</artifactId>
-      <version>${jackson.version}</version>
     </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>
@@ -43,6 +38,19 @@
       <groupId>dev.multipaxos</groupId>
       <artifactId>paxos-testkit</artifactId>
       <scope>test</scope>
+    </dependency>
+    <!-- Jackson2CheckTest needs commands that were written for Jackson 2. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <version>${jackson2.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>com.fasterxml.jackson.core</groupId>
+          <artifactId>jackson-annotations</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
@@ -86,47 +94,38 @@
                 <jackson.version>${jackson.oldest.version}</jackson.version>
               </systemPropertyVariables>
               <classpathDependencyExcludes combine.self="override">
-                <exclude>com.fasterxml.jackson.*:*</exclude>
+                <exclude>tools.jackson.core:*</exclude>
+                <exclude>com.fasterxml.jackson.core:jackson-annotations</exclude>
               </classpathDependencyExcludes>
               <additionalClasspathDependencies combine.self="override">
                 <dependency>
-                  <groupId>com.fasterxml.jackson.datatype</groupId>
-                  <artifactId>jackson-datatype-jdk8</artifactId>
-                  <version>${jackson.oldest.version}</version>
-                </dependency>
-                <dependency>
-                  <groupId>com.fasterxml.jackson.datatype</groupId>
-                  <artifactId>jackson-datatype-jsr310</artifactId>
+                  <groupId>tools.jackson.core</groupId>
+                  <artifactId>jackson-databind</artifactId>
                   <version>${jackson.oldest.version}</version>
                 </dependency>
               </additionalClasspathDependencies>
             </configuration>
           </execution>
           <execution>
-            <!-- This version, which Spring Boot 3.1.0 selects, needs RecordAccessorIntrospector. -->
-            <id>jackson-2.15.0</id>
+            <!-- Runs the declared Jackson with the annotations of Spring Boot 3.5. -->
+            <id>oldest-annotations</id>
             <phase>${test.oldest.phase}</phase>
             <goals>
               <goal>test</goal>
             </goals>
             <configuration>
-              <reportsDirectory>${project.build.directory}/surefire-reports-jackson-2.15.0</reportsDirectory>
+              <reportsDirectory>${project.build.directory}/surefire-reports-oldest-annotations</reportsDirectory>
               <systemPropertyVariables>
-                <jackson.version>2.15.0</jackson.version>
+                <jackson.annotations.version>${jackson.annotations.oldest.version}</jackson.annotations.version>
               </systemPropertyVariables>
               <classpathDependencyExcludes>
-                <exclude>com.fasterxml.jackson.*:*</exclude>
+                <exclude>com.fasterxml.jackson.core:jackson-annotations</exclude>
               </classpathDependencyExcludes>
               <additionalClasspathDependencies>
                 <dependency>
-                  <groupId>com.fasterxml.jackson.datatype</groupId>
-                  <artifactId>jackson-datatype-jdk8</artifactId>
-                  <version>2.15.0</version>
-                </dependency>
-                <dependency>
-                  <groupId>com.fasterxml.jackson.datatype</groupId>
-                  <artifactId>jackson-datatype-jsr310</artifactId>
-                  <version>2.15.0</version>
+                  <groupId>com.fasterxml.jackson.core</groupId>
+                  <artifactId>jackson-annotations</artifactId>
+                  <version>${jackson.annotations.oldest.version}</version>
                 </dependency>
               </additionalClasspathDependencies>
             </configuration>

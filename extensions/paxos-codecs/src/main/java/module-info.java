@@ -3,10 +3,8 @@
 module dev.multipaxos.codecs {
     requires static transitive org.jspecify;
     requires transitive dev.multipaxos;
-    requires transitive com.fasterxml.jackson.databind;
+    requires transitive tools.jackson.databind;
     requires transitive com.google.protobuf;
-    requires com.fasterxml.jackson.datatype.jdk8;
-    requires com.fasterxml.jackson.datatype.jsr310;
 
     exports dev.multipaxos.codecs;
 }

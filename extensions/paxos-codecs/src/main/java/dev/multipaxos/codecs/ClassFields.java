@@ -1,14 +1,16 @@
 package dev.multipaxos.codecs;
 
+import tools.jackson.databind.AnnotationIntrospector;
+import tools.jackson.databind.introspect.AnnotatedClass;
+import tools.jackson.databind.introspect.ClassIntrospector;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import com.fasterxml.jackson.databind.BeanDescription;
-import com.fasterxml.jackson.databind.DeserializationConfig;
-import com.fasterxml.jackson.databind.JsonMappingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
-import com.fasterxml.jackson.databind.util.ClassUtil;
+import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.DatabindException;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.ser.bean.BeanSerializerBase;
+import tools.jackson.databind.util.ClassUtil;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
@@ -95,31 +97,32 @@ final class ClassFields {
 
     private boolean isWrittenAsFields(Class<?> type) {
         try {
-            return mapper.getSerializerProviderInstance().findValueSerializer(type) instanceof BeanSerializerBase;
-        } catch (JsonMappingException e) {
+            return mapper._serializationContext().findValueSerializer(type) instanceof BeanSerializerBase;
+        } catch (DatabindException e) {
             return false; // The object was written by a serializer that the enclosing field names.
         }
     }
 
     private Set<String> ignoredNames(Class<?> type) {
-        DeserializationConfig config = mapper.getDeserializationConfig();
-        BeanDescription bean = config.introspectClassAnnotations(mapper.constructType(type));
+        DeserializationConfig config = mapper.deserializationConfig();
+        AnnotationIntrospector annotations = config.getAnnotationIntrospector();
+        ClassIntrospector classes = config.classIntrospectorInstance().forOperation(config);
+        AnnotatedClass bean = classes.introspectClassAnnotations(mapper.constructType(type));
         Set<String> names = new HashSet<>();
-        bean.getClassInfo().fields().forEach(field -> {
-            if (config.getAnnotationIntrospector().hasIgnoreMarker(field)
-                    || Boolean.TRUE.equals(config.getAnnotationIntrospector()
-                            .isIgnorableType(config.introspectClassAnnotations(field.getType())
-                                    .getClassInfo()))) {
+        bean.fields().forEach(field -> {
+            if (annotations.hasIgnoreMarker(config, field)
+                    || Boolean.TRUE.equals(
+                            annotations.isIgnorableType(config, classes.introspectClassAnnotations(field.getType())))) {
                 names.add(field.getName());
             }
         });
-        bean.getClassInfo().memberMethods().forEach(method -> {
-            if (config.getAnnotationIntrospector().hasIgnoreMarker(method)) {
+        bean.memberMethods().forEach(method -> {
+            if (annotations.hasIgnoreMarker(config, method)) {
                 String name = method.getName().replaceFirst("^(get|set|is)(?=\\p{Lu})", "");
                 names.add(Character.toLowerCase(name.charAt(0)) + name.substring(1));
             }
         });
-        JsonIgnoreProperties.Value listed = config.getDefaultPropertyIgnorals(type, bean.getClassInfo());
+        JsonIgnoreProperties.Value listed = config.getDefaultPropertyIgnorals(type, bean);
         if (listed != null) {
             names.addAll(listed.getIgnored());
         }

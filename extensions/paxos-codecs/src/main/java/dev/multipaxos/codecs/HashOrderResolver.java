@@ -1,8 +1,9 @@
 package dev.multipaxos.codecs;
 
-import com.fasterxml.jackson.databind.AbstractTypeResolver;
-import com.fasterxml.jackson.databind.DeserializationConfig;
-import com.fasterxml.jackson.databind.JavaType;
+import java.util.Map;
+import tools.jackson.databind.AbstractTypeResolver;
+import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.JavaType;
 import java.lang.reflect.Modifier;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -23,10 +24,14 @@ final class HashOrderResolver extends AbstractTypeResolver {
     public @Nullable JavaType findTypeMapping(DeserializationConfig config, JavaType type) {
         if (type.hasRawClass(HashSet.class)
                 && hasIdentityHash(type.getContentType().getRawClass(), new HashSet<>())) {
-            return config.constructSpecializedType(type, LinkedHashSet.class);
+            return config.getTypeFactory().constructSpecializedType(type, LinkedHashSet.class);
         }
         if (type.hasRawClass(HashMap.class) && hasIdentityHash(type.getKeyType().getRawClass(), new HashSet<>())) {
-            return config.constructSpecializedType(type, LinkedHashMap.class);
+            return config.getTypeFactory().constructSpecializedType(type, LinkedHashMap.class);
+        }
+        if (type.hasRawClass(Map.class) && type.getKeyType().isEnumType()) {
+            // Jackson would create an EnumMap, which has another order after an insertion.
+            return config.getTypeFactory().constructSpecializedType(type, LinkedHashMap.class);
         }
         return null;
     }

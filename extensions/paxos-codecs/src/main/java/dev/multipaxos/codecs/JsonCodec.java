@@ -1,14 +1,13 @@
 package dev.multipaxos.codecs;
 
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.ObjectReader;
-import com.fasterxml.jackson.databind.ObjectWriter;
-import com.fasterxml.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.module.SimpleModule;
 import dev.multipaxos.Codec;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
-import java.io.IOException;
 import java.lang.reflect.Type;
 import java.util.Map;
 import java.util.Objects;
@@ -46,13 +45,14 @@ final class JsonCodec<T> implements Codec<T> {
         Objects.requireNonNull(value, "null cannot be proposed");
         try {
             return Bytes.wrap(writer.writeValueAsBytes(value));
-        } catch (IOException e) {
+        } catch (RuntimeException e) { // Jackson wraps only the exceptions that occur inside an object.
             throw new IllegalArgumentException("cannot encode " + name + " as JSON: " + e.getMessage(), e);
         }
     }
 
     @Override
     public Bytes encodeExactly(T value) {
+        Objects.requireNonNull(value, "null cannot be proposed");
         Bytes reduced = withoutUnusedFields(value);
         if (reduced != null && problem(value, reduced) == null) {
             return reduced;
@@ -80,17 +80,18 @@ final class JsonCodec<T> implements Codec<T> {
     private @Nullable Bytes withoutUnusedFields(T value) {
         ObjectWriter omitting = commandWriter;
         if (omitting == null) {
-            omitting = mapper.copy()
-                    .registerModule(new SimpleModule("multipaxos-unused")
+            omitting = mapper.rebuild()
+                    .addModule(new SimpleModule("multipaxos-unused")
                             .setSerializerModifier(new UnusedFieldOmitter(mapper, classFields)))
+                    .build()
                     .writerFor(type);
             commandWriter = omitting;
         }
         try {
-            return Bytes.wrap(omitting.writeValueAsBytes(Objects.requireNonNull(value, "null cannot be proposed")));
+            return Bytes.wrap(omitting.writeValueAsBytes(value));
         } catch (UnusedFieldOmitter.VaryingDefaultException e) {
             throw new PaxosException.NotExecuted(e.getOriginalMessage());
-        } catch (IOException e) {
+        } catch (RuntimeException e) {
             return null;
         }
     }
@@ -101,7 +102,7 @@ final class JsonCodec<T> implements Codec<T> {
         try {
             Difference difference = new ValueComparison(mapper, classFields).compare(value, read(reader, json));
             return difference == null ? null : root + difference;
-        } catch (IOException | RuntimeException | StackOverflowError e) {
+        } catch (RuntimeException | StackOverflowError e) {
             String keys = MapKeyDiagnosis.ofDecoding(e, mapper, type, json);
             return keys != null ? keys : "the JSON of " + root + " cannot be decoded: " + e;
         }
@@ -116,7 +117,7 @@ final class JsonCodec<T> implements Codec<T> {
     public T decode(Bytes bytes) {
         try {
             return read(reader, bytes);
-        } catch (IOException e) {
+        } catch (RuntimeException e) {
             throw undecodable(e);
         }
     }
@@ -126,24 +127,23 @@ final class JsonCodec<T> implements Codec<T> {
         ObjectReader restricted = readersByVersion.get(version);
         if (restricted == null) {
             restricted =
-                    mapper.copy().registerModule(new VersionModule(version)).readerFor(type);
+                    mapper.rebuild().addModule(new VersionModule(version)).build().readerFor(type);
             readersByVersion.put(version, restricted);
         }
         try {
-            ParserLimits.check(mapper.getFactory(), bytes);
             return read(restricted, bytes);
         } catch (VersionModule.TooNewException e) {
             throw new PaxosException.NotExecuted(e.getOriginalMessage());
-        } catch (IOException e) {
+        } catch (RuntimeException e) {
             throw undecodable(e);
         }
     }
 
-    private T read(ObjectReader with, Bytes json) throws IOException {
+    private T read(ObjectReader with, Bytes json) {
         return with.readValue(json.array(), json.offset(), json.length());
     }
 
-    private IllegalArgumentException undecodable(IOException cause) {
+    private IllegalArgumentException undecodable(RuntimeException cause) {
         return new IllegalArgumentException("cannot decode " + name + " from JSON: " + cause.getMessage(), cause);
     }
 }

@@ -1,16 +1,16 @@
 package dev.multipaxos.codecs;
 
-import com.fasterxml.jackson.databind.BeanProperty;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.JsonMappingException;
-import com.fasterxml.jackson.databind.KeyDeserializer;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.deser.ContextualKeyDeserializer;
-import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
-import com.fasterxml.jackson.databind.module.SimpleModule;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.BeanProperty;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.DatabindException;
+import tools.jackson.databind.KeyDeserializer;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.deser.ContextualKeyDeserializer;
+import tools.jackson.databind.exc.InvalidDefinitionException;
+import tools.jackson.databind.module.SimpleModule;
 import dev.multipaxos.bytes.Bytes;
-import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,15 +27,14 @@ final class MapKeyDiagnosis {
         StringBuilder path = new StringBuilder(root);
         String message = "";
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            if (cause instanceof JsonMappingException mapping) {
-                for (JsonMappingException.Reference step : mapping.getPath()) {
-                    path.append(step.getFieldName() == null ? "[" + step.getIndex() + "]" : "." + step.getFieldName());
+            if (cause instanceof JacksonException mapping) {
+                for (JacksonException.Reference step : mapping.getPath()) {
+                    path.append(step.getPropertyName() == null ? "[" + step.getIndex() + "]" : "." + step.getPropertyName());
                 }
             }
             message = String.valueOf(cause.getMessage());
         }
-        // Older versions of Jackson fail with a ClassCastException.
-        return message.contains("INCOMPARABLE_KEY") || message.contains("cast to class java.lang.Comparable")
+        return message.contains("INCOMPARABLE_KEY")
                 ? path + " has map keys that cannot be sorted" + ADVICE
                 : null;
     }
@@ -50,11 +49,12 @@ final class MapKeyDiagnosis {
         Class<?> keyType = invalid.getType().getRawClass();
         FieldFinder finder = new FieldFinder(type.getRawClass().getSimpleName());
         try {
-            mapper.copy()
-                    .registerModule(new SimpleModule("multipaxos-keys").addKeyDeserializer(keyType, finder))
+            mapper.rebuild()
+                    .addModule(new SimpleModule("multipaxos-keys").addKeyDeserializer(keyType, finder))
+                    .build()
                     .readValue(json.toArray(), type);
             return null;
-        } catch (IOException expected) {
+        } catch (JacksonException expected) {
             return finder.field + " has map keys of type " + keyType.getSimpleName() + ", which cannot be decoded"
                     + ADVICE;
         }
@@ -71,17 +71,17 @@ final class MapKeyDiagnosis {
 
         @Override
         public KeyDeserializer createContextual(DeserializationContext context, @Nullable BeanProperty property)
-                throws JsonMappingException {
+                {
             if (!isFound && property != null && property.getMember() != null) {
                 field = property.getMember().getDeclaringClass().getSimpleName() + "." + property.getName();
                 isFound = true;
             }
-            throw JsonMappingException.from(context, field);
+            throw DatabindException.from(context, field);
         }
 
         @Override
-        public Object deserializeKey(String key, DeserializationContext context) throws JsonMappingException {
-            throw JsonMappingException.from(context, field);
+        public Object deserializeKey(String key, DeserializationContext context) {
+            throw DatabindException.from(context, field);
         }
     }
 }

@@ -1,18 +1,19 @@
 package dev.multipaxos.codecs;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.BeanDescription;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.JsonSerializer;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.ObjectWriter;
-import com.fasterxml.jackson.databind.SerializationConfig;
-import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
-import com.fasterxml.jackson.databind.ser.std.StdDelegatingSerializer;
-import com.fasterxml.jackson.databind.type.CollectionType;
-import com.fasterxml.jackson.databind.type.TypeFactory;
-import com.fasterxml.jackson.databind.util.Converter;
-import java.io.UncheckedIOException;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.SerializationContext;
+import java.util.function.Supplier;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.SerializationConfig;
+import tools.jackson.databind.ser.ValueSerializerModifier;
+import tools.jackson.databind.ser.std.StdConvertingSerializer;
+import tools.jackson.databind.type.CollectionType;
+import tools.jackson.databind.type.TypeFactory;
+import tools.jackson.databind.util.Converter;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
@@ -20,35 +21,36 @@ import java.util.List;
 import java.util.Set;
 
 /** Writes the elements of a set in the order of their JSON text, because iteration order differs between JVMs. */
-final class SetSorter extends BeanSerializerModifier {
+final class SetSorter extends ValueSerializerModifier {
     private static final long serialVersionUID = 1;
 
-    private final ObjectMapper mapper;
+    private final transient Supplier<ObjectMapper> mapper;
 
-    SetSorter(ObjectMapper mapper) {
+    SetSorter(Supplier<ObjectMapper> mapper) {
         this.mapper = mapper;
     }
 
     @Override
-    public JsonSerializer<?> modifyCollectionSerializer(
-            SerializationConfig config, CollectionType type, BeanDescription bean, JsonSerializer<?> serializer) {
+    public ValueSerializer<?> modifyCollectionSerializer(
+            SerializationConfig config, CollectionType type, BeanDescription.Supplier bean, ValueSerializer<?> serializer) {
         return type.isTypeOrSubTypeOf(Set.class)
-                ? new StdDelegatingSerializer(new ListConverter(mapper, type))
+                ? new StdConvertingSerializer(new ListConverter(mapper.get(), type))
                 : serializer;
     }
 
     private record ListConverter(ObjectMapper mapper, JavaType type) implements Converter<Set<?>, List<?>> {
         @Override
-        public List<?> convert(Set<?> set) {
+        public List<?> convert(DeserializationContext context, Set<?> set) {
+            throw new UnsupportedOperationException("sets are sorted only when they are written");
+        }
+
+        @Override
+        public List<?> convert(SerializationContext context, Set<?> set) {
             ObjectWriter writer = mapper.writerFor(type.getContentType());
             IdentityHashMap<Object, String> texts = new IdentityHashMap<>();
             List<Object> elements = new ArrayList<>(set);
             for (Object element : elements) {
-                try {
-                    texts.put(element, writer.writeValueAsString(element));
-                } catch (JsonProcessingException e) {
-                    throw new UncheckedIOException(e);
-                }
+                texts.put(element, writer.writeValueAsString(element));
             }
             elements.sort(Comparator.comparing(texts::get));
             return elements;

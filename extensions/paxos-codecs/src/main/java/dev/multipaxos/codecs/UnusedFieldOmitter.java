@@ -1,17 +1,15 @@
 package dev.multipaxos.codecs;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.databind.BeanDescription;
-import com.fasterxml.jackson.databind.JsonMappingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.PropertyName;
-import com.fasterxml.jackson.databind.SerializationConfig;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
-import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
-import com.fasterxml.jackson.databind.util.ClassUtil;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.DatabindException;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.PropertyName;
+import tools.jackson.databind.SerializationConfig;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ser.BeanPropertyWriter;
+import tools.jackson.databind.ser.ValueSerializerModifier;
+import tools.jackson.databind.util.ClassUtil;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -25,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * Omits the empty optionals and the {@link Since} fields of a command if decoding restores them anyway. A member that
  * does not know such a field can then decode the command.
  */
-final class UnusedFieldOmitter extends BeanSerializerModifier {
+final class UnusedFieldOmitter extends ValueSerializerModifier {
     private static final long serialVersionUID = 1;
 
     private static final Map<Class<?>, Object> EMPTY_OPTIONALS = Map.of(
@@ -35,18 +33,17 @@ final class UnusedFieldOmitter extends BeanSerializerModifier {
             OptionalDouble.class, OptionalDouble.empty());
 
     /** Reports a {@link Since} field to which each decoding of an old command would give another value. */
-    static final class VaryingDefaultException extends JsonMappingException {
+    static final class VaryingDefaultException extends DatabindException {
         private static final long serialVersionUID = 1;
 
         VaryingDefaultException(String field) {
             super(
-                    null,
                     field + " has a different initial value in each object, so members would decode an old command"
                             + " differently. Give the field a constant initial value, and set it before you propose");
         }
     }
 
-    private final ObjectMapper mapper;
+    private final transient ObjectMapper mapper;
     private final transient ClassFields classFields;
 
     UnusedFieldOmitter(ObjectMapper mapper, ClassFields classFields) {
@@ -61,26 +58,22 @@ final class UnusedFieldOmitter extends BeanSerializerModifier {
 
     @Override
     public List<BeanPropertyWriter> changeProperties(
-            SerializationConfig config, BeanDescription bean, List<BeanPropertyWriter> properties) {
+            SerializationConfig config, BeanDescription.Supplier bean, List<BeanPropertyWriter> properties) {
         properties.replaceAll(property -> {
             boolean isNew = property.getAnnotation(Since.class) != null;
             Object empty = EMPTY_OPTIONALS.get(property.getType().getRawClass());
             if (property.getClass() != BeanPropertyWriter.class || (!isNew && empty == null)) {
                 return property;
             }
-            Object initial = initialValue(config, bean, property);
-            boolean varies = isNew && differ(initial, initialValue(config, bean, property));
+            Object initial = initialValue(config, bean.get(), property);
+            boolean varies = isNew && differ(initial, initialValue(config, bean.get(), property));
             return isNew || Objects.equals(initial, empty) ? new OmittingWriter(property, initial, varies) : property;
         });
         return properties;
     }
 
     private boolean differ(@Nullable Object one, @Nullable Object other) {
-        try {
-            return new ValueComparison(mapper, classFields).compare(one, other) != null;
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return new ValueComparison(mapper, classFields).compare(one, other) != null;
     }
 
     private static @Nullable Object initialValue(
@@ -96,9 +89,7 @@ final class UnusedFieldOmitter extends BeanSerializerModifier {
     }
 
     private static final class OmittingWriter extends BeanPropertyWriter {
-        private static final long serialVersionUID = 1;
-
-        private final transient @Nullable Object omitted;
+        private final @Nullable Object omitted;
         private final boolean varies;
 
         OmittingWriter(BeanPropertyWriter property, @Nullable Object omitted, boolean varies) {
@@ -119,12 +110,12 @@ final class UnusedFieldOmitter extends BeanSerializerModifier {
         }
 
         @Override
-        public void serializeAsField(Object bean, JsonGenerator out, SerializerProvider provider) throws Exception {
+        public void serializeAsProperty(Object bean, JsonGenerator out, SerializationContext context) throws Exception {
             if (varies) {
                 throw new VaryingDefaultException(bean.getClass().getSimpleName() + "." + getName());
             }
             if (!Objects.equals(omitted, get(bean))) {
-                super.serializeAsField(bean, out, provider);
+                super.serializeAsProperty(bean, out, context);
             }
         }
     }

@@ -1,12 +1,11 @@
 package dev.multipaxos.codecs;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.ObjectReader;
-import java.io.IOException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.ObjectReader;
 import java.lang.reflect.Field;
 import java.math.BigDecimal;
 import java.net.URL;
@@ -40,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ValueComparison {
     /** Reads plain values, whatever the application has configured in its own mapper. */
-    private static final ObjectReader PLAIN = new ObjectMapper().readerFor(Object.class);
+    private static final ObjectReader PLAIN = StoredFormat.plainMapper().readerFor(Object.class);
 
     private static final ObjectReader ALL_DIGITS = PLAIN.with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS);
 
@@ -57,7 +56,7 @@ final class ValueComparison {
     /** {@return the first difference; null if there is none} */
     @Nullable
     @SuppressWarnings("ReferenceEquality")
-    Difference compare(@Nullable Object proposed, @Nullable Object decoded) throws IOException {
+    Difference compare(@Nullable Object proposed, @Nullable Object decoded) {
         if (proposed == decoded) {
             return null;
         } else if (proposed == null) {
@@ -93,7 +92,7 @@ final class ValueComparison {
         return areEqual(proposed, decoded) ? null : Difference.of(proposed, decoded);
     }
 
-    private static @Nullable Object withoutNodes(@Nullable Object value) throws IOException {
+    private static @Nullable Object withoutNodes(@Nullable Object value) {
         if (value instanceof JsonNode tree) {
             return tree.isMissingNode() ? null : PLAIN.readValue(tree);
         }
@@ -114,7 +113,7 @@ final class ValueComparison {
     }
 
     /** Converts a plain value back to the class of the proposed value, and compares the result. */
-    private @Nullable Difference compareConverted(Object proposed, @Nullable Object plain) throws IOException {
+    private @Nullable Difference compareConverted(Object proposed, @Nullable Object plain) {
         if (plain instanceof Map<?, ?> && isOneOfSeveralKinds(proposed.getClass())) {
             return Difference.of(proposed, plain); // The map does not say which kind it was.
         }
@@ -122,7 +121,7 @@ final class ValueComparison {
         try {
             Object copy = mapper.readValue(mapper.writeValueAsBytes(plain), proposed.getClass());
             difference = copy == null ? Difference.of(proposed, plain) : compare(proposed, copy);
-        } catch (JsonProcessingException unreadable) {
+        } catch (JacksonException unreadable) {
             // The application need not be able to read this class, so only what Jackson writes can be compared. Of a
             // class of the JDK, such as BitSet, Jackson writes whichever getters there happen to be.
             if (plain instanceof Map<?, ?>
@@ -161,7 +160,7 @@ final class ValueComparison {
     }
 
     @SuppressWarnings("ReferenceEquality")
-    private @Nullable Difference compareFields(List<Field> fields, Object proposed, Object decoded) throws IOException {
+    private @Nullable Difference compareFields(List<Field> fields, Object proposed, Object decoded) {
         if (proposed.getClass() != decoded.getClass()) {
             return Difference.of(proposed, decoded);
         }
@@ -193,14 +192,14 @@ final class ValueComparison {
         }
     }
 
-    private @Nullable Difference compareArrays(Object proposed, Object decoded) throws IOException {
+    private @Nullable Difference compareArrays(Object proposed, Object decoded) {
         if (proposed instanceof Object[] one && decoded instanceof Object[] other && one.length == other.length) {
             return compareInOrder(Arrays.asList(one), Arrays.asList(other));
         }
         return Objects.deepEquals(proposed, decoded) ? null : Difference.of(proposed, decoded);
     }
 
-    private @Nullable Difference compareContents(Object proposed, Object decoded) throws IOException {
+    private @Nullable Difference compareContents(Object proposed, Object decoded) {
         if (!Objects.equals(comparator(proposed), comparator(decoded))) {
             return new Difference(
                     "",
@@ -239,7 +238,7 @@ final class ValueComparison {
         return Comparator.<String>naturalOrder().equals(comparator) ? null : comparator;
     }
 
-    private @Nullable Difference compareInOrder(Collection<?> proposed, Collection<?> decoded) throws IOException {
+    private @Nullable Difference compareInOrder(Collection<?> proposed, Collection<?> decoded) {
         Iterator<?> others = decoded.iterator();
         int index = 0;
         for (Object element : proposed) {
@@ -252,11 +251,11 @@ final class ValueComparison {
         return null;
     }
 
-    private @Nullable Difference compareSets(Collection<?> proposed, Collection<?> decoded) throws IOException {
+    private @Nullable Difference compareSets(Collection<?> proposed, Collection<?> decoded) {
         return compareEntries(withoutValues(proposed), withoutValues(decoded), false);
     }
 
-    private @Nullable Difference compareMaps(Map<?, ?> proposed, Map<?, ?> decoded) throws IOException {
+    private @Nullable Difference compareMaps(Map<?, ?> proposed, Map<?, ?> decoded) {
         return proposed.size() == decoded.size()
                 ? compareEntries(entries(proposed), entries(decoded), true)
                 : Difference.of(proposed, decoded);
@@ -279,7 +278,7 @@ final class ValueComparison {
 
     /** Pairs the entries by equal keys. If some key has no equal partner, pairs them by their JSON text instead. */
     private @Nullable Difference compareEntries(List<Entry> proposed, List<Entry> decoded, boolean isMap)
-            throws IOException {
+            {
         Map<@Nullable Object, Entry> byKey = new HashMap<>();
         decoded.forEach(entry -> byKey.put(entry.key(), entry));
         List<Entry> partners = new ArrayList<>(proposed.size());
@@ -293,7 +292,7 @@ final class ValueComparison {
         return comparePairs(proposed, partners, isMap);
     }
 
-    private List<Entry> sortedByText(List<Entry> entries) throws IOException {
+    private List<Entry> sortedByText(List<Entry> entries) {
         IdentityHashMap<Entry, String> texts = new IdentityHashMap<>();
         for (Entry entry : entries) {
             // A key must sort like its plain copy, which may order its fields or write its digits differently.
@@ -306,7 +305,7 @@ final class ValueComparison {
     }
 
     private @Nullable Difference comparePairs(List<Entry> proposed, List<Entry> decoded, boolean isMap)
-            throws IOException {
+            {
         for (int i = 0; i < proposed.size(); i++) {
             Entry entry = proposed.get(i);
             Difference difference = compare(entry.key(), decoded.get(i).key());

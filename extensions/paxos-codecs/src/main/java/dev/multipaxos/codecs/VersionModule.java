@@ -1,25 +1,24 @@
 package dev.multipaxos.codecs;
 
+import tools.jackson.databind.cfg.MapperConfig;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.databind.BeanDescription;
-import com.fasterxml.jackson.databind.BeanProperty;
-import com.fasterxml.jackson.databind.DeserializationConfig;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.JsonDeserializer;
-import com.fasterxml.jackson.databind.JsonMappingException;
-import com.fasterxml.jackson.databind.KeyDeserializer;
-import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
-import com.fasterxml.jackson.databind.deser.ContextualDeserializer;
-import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
-import com.fasterxml.jackson.databind.introspect.Annotated;
-import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
-import com.fasterxml.jackson.databind.introspect.AnnotatedParameter;
-import com.fasterxml.jackson.databind.introspect.NopAnnotationIntrospector;
-import com.fasterxml.jackson.databind.jsontype.TypeDeserializer;
-import com.fasterxml.jackson.databind.module.SimpleModule;
-import java.io.IOException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.BeanProperty;
+import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.DatabindException;
+import tools.jackson.databind.KeyDeserializer;
+import tools.jackson.databind.deser.ValueDeserializerModifier;
+import tools.jackson.databind.deser.std.DelegatingDeserializer;
+import tools.jackson.databind.introspect.Annotated;
+import tools.jackson.databind.introspect.AnnotatedMember;
+import tools.jackson.databind.introspect.AnnotatedParameter;
+import tools.jackson.databind.introspect.NopAnnotationIntrospector;
+import tools.jackson.databind.jsontype.TypeDeserializer;
+import tools.jackson.databind.module.SimpleModule;
 import java.lang.reflect.Field;
 import java.lang.reflect.RecordComponent;
 import java.util.HashMap;
@@ -35,11 +34,11 @@ final class VersionModule extends SimpleModule {
     private static final long serialVersionUID = 1;
 
     /** Reports JSON that needs a later version. */
-    static final class TooNewException extends JsonMappingException {
+    static final class TooNewException extends DatabindException {
         private static final long serialVersionUID = 1;
 
         TooNewException(String message) {
-            super(null, message);
+            super(message);
         }
     }
 
@@ -53,7 +52,7 @@ final class VersionModule extends SimpleModule {
     @Override
     public void setupModule(SetupContext context) {
         context.insertAnnotationIntrospector(new SinceIntrospector());
-        context.addBeanDeserializerModifier(new EnumModifier());
+        context.addDeserializerModifier(new EnumModifier());
     }
 
     private boolean isTooNew(@Nullable Since since) {
@@ -69,7 +68,7 @@ final class VersionModule extends SimpleModule {
         private static final long serialVersionUID = 1;
 
         @Override
-        public @Nullable Object findDeserializer(Annotated element) {
+        public @Nullable Object findDeserializer(MapperConfig<?> config, Annotated element) {
             Since since = element.getAnnotation(Since.class);
             if (since == null && element instanceof AnnotatedParameter parameter) {
                 since = sinceOfComponent(parameter);
@@ -113,7 +112,7 @@ final class VersionModule extends SimpleModule {
     }
 
     /** Refuses every value other than null. */
-    private static class RefusingDeserializer extends JsonDeserializer<Object> {
+    private static class RefusingDeserializer extends ValueDeserializer<Object> {
         final String element;
         final Since since;
 
@@ -123,19 +122,19 @@ final class VersionModule extends SimpleModule {
         }
 
         @Override
-        public Object deserialize(JsonParser in, DeserializationContext context) throws TooNewException {
+        public Object deserialize(JsonParser in, DeserializationContext context) {
             throw refusal(element, since);
         }
 
         @Override
         public Object deserializeWithType(JsonParser in, DeserializationContext context, TypeDeserializer types)
-                throws TooNewException {
+                {
             throw refusal(element, since);
         }
     }
 
     /** Refuses a field unless it is missing. */
-    private static final class NewFieldDeserializer extends RefusingDeserializer implements ContextualDeserializer {
+    private static final class NewFieldDeserializer extends RefusingDeserializer {
         private final Class<?> type;
 
         NewFieldDeserializer(String element, Since since, Class<?> type) {
@@ -144,13 +143,13 @@ final class VersionModule extends SimpleModule {
         }
 
         @Override
-        public JsonDeserializer<?> createContextual(DeserializationContext context, @Nullable BeanProperty property) {
+        public ValueDeserializer<?> createContextual(DeserializationContext context, @Nullable BeanProperty property) {
             String suffix = property == null ? "" : "." + property.getName();
             return element.endsWith(suffix) ? this : new NewFieldDeserializer(element + suffix, since, type);
         }
 
         @Override
-        public Object getNullValue(DeserializationContext context) throws TooNewException {
+        public Object getNullValue(DeserializationContext context) {
             throw refusal(element, since);
         }
 
@@ -161,12 +160,12 @@ final class VersionModule extends SimpleModule {
     }
 
     /** Checks the decoded constants of each enum that has newer constants. */
-    private final class EnumModifier extends BeanDeserializerModifier {
+    private final class EnumModifier extends ValueDeserializerModifier {
         private static final long serialVersionUID = 1;
 
         @Override
-        public JsonDeserializer<?> modifyEnumDeserializer(
-                DeserializationConfig config, JavaType type, BeanDescription bean, JsonDeserializer<?> deserializer) {
+        public ValueDeserializer<?> modifyEnumDeserializer(
+                DeserializationConfig config, JavaType type, BeanDescription.Supplier bean, ValueDeserializer<?> deserializer) {
             NewConstants constants = newConstants(type.getRawClass());
             return constants.byName().isEmpty() ? deserializer : new EnumDeserializer(deserializer, constants);
         }
@@ -180,7 +179,7 @@ final class VersionModule extends SimpleModule {
             }
             return new KeyDeserializer() {
                 @Override
-                public @Nullable Object deserializeKey(String key, DeserializationContext context) throws IOException {
+                public @Nullable Object deserializeKey(String key, DeserializationContext context) {
                     return constants.check(deserializer.deserializeKey(key, context));
                 }
             };
@@ -201,7 +200,7 @@ final class VersionModule extends SimpleModule {
     /** The constants of an enum that need a later version. */
     private record NewConstants(Map<String, Since> byName) {
         @Nullable
-        Object check(@Nullable Object decoded) throws TooNewException {
+        Object check(@Nullable Object decoded) {
             if (decoded instanceof Enum<?> constant) {
                 Since since = byName.get(constant.name());
                 if (since != null) {
@@ -215,28 +214,26 @@ final class VersionModule extends SimpleModule {
     }
 
     private static final class EnumDeserializer extends DelegatingDeserializer {
-        private static final long serialVersionUID = 1;
+        private final NewConstants constants;
 
-        private final transient NewConstants constants;
-
-        EnumDeserializer(JsonDeserializer<?> delegate, NewConstants constants) {
+        EnumDeserializer(ValueDeserializer<?> delegate, NewConstants constants) {
             super(delegate);
             this.constants = constants;
         }
 
         @Override
-        protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> delegate) {
+        protected ValueDeserializer<?> newDelegatingInstance(ValueDeserializer<?> delegate) {
             return new EnumDeserializer(delegate, constants);
         }
 
         @Override
-        public @Nullable Object deserialize(JsonParser in, DeserializationContext context) throws IOException {
+        public @Nullable Object deserialize(JsonParser in, DeserializationContext context) {
             return constants.check(super.deserialize(in, context));
         }
 
         @Override
         public @Nullable Object deserializeWithType(
-                JsonParser in, DeserializationContext context, TypeDeserializer types) throws IOException {
+                JsonParser in, DeserializationContext context, TypeDeserializer types) {
             return constants.check(super.deserializeWithType(in, context, types));
         }
     }

@@ -3,8 +3,8 @@ package dev.multipaxos.codecs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.DeserializationFeature;
+import tools.jackson.core.type.TypeReference;
+import tools.jackson.databind.DeserializationFeature;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
 import dev.multipaxos.Codec;

@@ -10,9 +10,9 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonManagedReference;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonValue;
-import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.core.type.TypeReference;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
 import dev.multipaxos.Codec;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
@@ -345,7 +345,7 @@ class ExactCommandsTest {
     }
 
     @Test
-    void everyJacksonRefusesWhatTheNewestCannotRead() {
+    void aNumberOfMoreThanAThousandDigitsIsRejected() {
         Codec<Amount> codec = Json.codec(Amount.class);
         assertThat(codec.decodeAtVersion(Bytes.utf8("{\"value\":" + "1".repeat(1_000) + "}"), 0))
                 .isNotNull();

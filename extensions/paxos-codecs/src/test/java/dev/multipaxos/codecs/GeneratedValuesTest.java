@@ -3,8 +3,8 @@ package dev.multipaxos.codecs;
 import static dev.multipaxos.codecs.ValueGenerator.describe;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.cfg.PackageVersion;
+import tools.jackson.core.type.TypeReference;
+import tools.jackson.databind.cfg.PackageVersion;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;

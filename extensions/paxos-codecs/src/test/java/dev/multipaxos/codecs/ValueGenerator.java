@@ -1,9 +1,8 @@
 package dev.multipaxos.codecs;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.type.TypeFactory;
-import com.fasterxml.jackson.datatype.jdk8.Jdk8TypeModifier;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.type.TypeFactory;
 import dev.multipaxos.bytes.Bytes;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -81,7 +80,7 @@ final class ValueGenerator {
         GREEN
     }
 
-    private static final TypeFactory TYPES = TypeFactory.defaultInstance().withModifier(new Jdk8TypeModifier());
+    private static final TypeFactory TYPES = TypeFactory.createDefaultInstance();
 
     private final SplittableRandom random;
     private final List<Kind> keys;
@@ -182,6 +181,10 @@ final class ValueGenerator {
 
     private static Kind inexact(Class<?> type, Supplier<Object> values) {
         return new Kind(TYPES.constructType(type), values, false);
+    }
+
+    static JavaType mapOf(Class<?> key, Class<?> value) {
+        return TYPES.constructMapType(Map.class, key, value);
     }
 
     private static JavaType generic(Class<?> type, JavaType... arguments) {
