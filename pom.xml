@@ -498,7 +498,7 @@
                 <dependencyConvergence/>
                 <bannedDependencies>
                   <excludes>
-                    <exclude>commons-logging</exclude>
+                    <exclude>commons-logging:*:*:jar:compile</exclude>
                     <exclude>log4j</exclude>
                     <exclude>org.apache.logging.log4j</exclude>
                     <exclude>com.google.guava:guava</exclude>

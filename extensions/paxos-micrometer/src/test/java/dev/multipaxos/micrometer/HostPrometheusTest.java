@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Membership;
@@ -33,6 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Tests the dashboard and the alerts against three hosts and a real Prometheus. Also uses promtool to run the unit
@@ -95,7 +95,7 @@ class HostPrometheusTest {
 
     private static boolean hasNumber(JsonNode series) {
         return series.findValues("value").stream()
-                .anyMatch(value -> !value.get(1).textValue().equals("NaN"));
+                .anyMatch(value -> !value.get(1).stringValue().equals("NaN"));
     }
 
     /**
@@ -104,7 +104,7 @@ class HostPrometheusTest {
      */
     private static Set<String> active(Prometheus prometheus) {
         try {
-            Set<String> names = new TreeSet<>(prometheus.ask("/api/v1/alerts").findValuesAsText("alertname"));
+            Set<String> names = new TreeSet<>(prometheus.ask("/api/v1/alerts").findValuesAsString("alertname"));
             names.remove("PaxosSlowDisk");
             return names;
         } catch (IOException e) {
@@ -146,7 +146,7 @@ class HostPrometheusTest {
             hosts.get(1).close();
             Cluster.await(() -> active(prometheus).containsAll(Set.of("PaxosCatalogNoLeader", "PaxosNotReady")));
             assertThat(active(prometheus)).doesNotContain("PaxosNoLeader", "PaxosNodeFailed");
-            assertThat(prometheus.ask("/api/v1/rules").findValuesAsText("health"))
+            assertThat(prometheus.ask("/api/v1/rules").findValuesAsString("health"))
                     .containsOnly("ok");
         }
     }

@@ -24,10 +24,15 @@ public final class LintCompiler extends JavacCompiler {
 
     private static final List<String> OPTIONS = List.of(
             "-XDcompilePolicy=simple",
+            "-XDaddTypeAnnotationsToSymbol=true",
             "--should-stop=ifError=FLOW",
             "-XepDisableWarningsInGeneratedCode",
             "-XepExcludedPaths:.*/generated-sources/.*",
             "-Xep:JavaLangClash:OFF",
+            // These three find no fault, and only suggest newer syntax.
+            "-Xep:IfChainToSwitch:OFF",
+            "-Xep:RefactorSwitch:OFF",
+            "-Xep:UnnamedVariable:OFF",
             "-Xep:NullAway:ERROR",
             "-XepOpt:NullAway:OnlyNullMarked=true");
 
