@@ -109,14 +109,16 @@
     <rocksdb.version>11.14.0</rocksdb.version>
     <sqlite.version>3.55.0.0</sqlite.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <!-- The oldest supported versions: SLF4J's is that of Spring Boot 2.7, and the others those of 3.0. The transport is also tested with them, and NettyVersion checks the first. -->
+    <!-- The oldest supported versions: SLF4J's is that of Spring Boot 2.7, Jackson's that of 4.0.7, and the others those of 3.0. The transport is also tested with them, and NettyVersion checks the first. -->
     <netty.oldest.version>4.1.85.Final</netty.oldest.version>
     <slf4j.oldest.version>1.7.36</slf4j.oldest.version>
     <logback.oldest.version>1.2.13</logback.oldest.version>
-    <jackson.oldest.version>3.1.0</jackson.oldest.version>
+    <jackson.oldest.version>3.1.4</jackson.oldest.version>
 
     <!-- Examples and tools -->
     <jackson.version>3.3.1</jackson.version>
+    <!-- Only tests use Jackson 2: for the jars of earlier versions, and for commands that were written for them. -->
+    <jackson2.version>2.23.1</jackson2.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <picocli.version>4.7.7</picocli.version>
 

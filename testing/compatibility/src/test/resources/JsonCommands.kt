@@ -67,7 +67,7 @@ data class Circle(val radius: Int) : Shape()
 
 data class Draw(val shape: Shape) : Command
 
-val commands = Json.codec(Command::class.java) { it.addModule(kotlinModule { enable(KotlinFeature.SingletonSupport) }) }
+val commands = Json.codec(Command::class.java) { it.addModule(kotlinModule { disable(KotlinFeature.StrictNullChecks) }) }
 
 fun outcome(action: () -> Any?): String =
     try {

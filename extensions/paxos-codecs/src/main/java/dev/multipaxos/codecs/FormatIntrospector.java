@@ -1,5 +1,6 @@
 package dev.multipaxos.codecs;
 
+import java.lang.annotation.Annotation;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -126,14 +127,35 @@ final class FormatIntrospector extends JacksonAnnotationIntrospector {
     @Override
     public JsonInclude.Value findPropertyInclusion(MapperConfig<?> config, Annotated element) {
         JsonInclude.Value inclusion = super.findPropertyInclusion(config, element);
-        if (!(element instanceof AnnotatedMember member) || !member.getDeclaringClass().isRecord()) {
-            return inclusion;
-        }
-        JsonInclude.Value ofRecord = JsonInclude.Value.from(member.getDeclaringClass().getAnnotation(JsonInclude.class));
-        boolean omitsDefault = ofRecord.withOverrides(inclusion).getValueInclusion() == JsonInclude.Include.NON_DEFAULT;
-        return omitsDefault && BeanUtil.propertyDefaultValue(config, valueType(member)) == null
+        return inclusion.getValueInclusion() == JsonInclude.Include.NON_DEFAULT
+                        && element instanceof AnnotatedMember member
+                        && member.getDeclaringClass().isRecord()
+                        && BeanUtil.propertyDefaultValue(config, valueType(member)) == null
                 ? inclusion.withValueInclusion(JsonInclude.Include.NON_EMPTY)
                 : inclusion;
+    }
+
+    /** Uses {@code @ConstructorProperties}, which Jackson before 3.3 ignores unless it detects all parameter names. */
+    @Override
+    public @Nullable String findImplicitPropertyName(MapperConfig<?> config, AnnotatedMember member) {
+        String name = super.findImplicitPropertyName(config, member);
+        if (name != null || !(member instanceof AnnotatedParameter parameter)) {
+            return name;
+        }
+        return parameter.getOwner().annotations()
+                .filter(annotation -> annotation.annotationType().getName().equals("java.beans.ConstructorProperties"))
+                .flatMap(annotation -> Stream.of(namesIn(annotation)).skip(parameter.getIndex()))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Uses reflection, because the annotation belongs to the optional module {@code java.desktop}. */
+    private static String[] namesIn(Annotation constructorProperties) {
+        try {
+            return (String[]) constructorProperties.annotationType().getMethod("value").invoke(constructorProperties);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("cannot read " + constructorProperties, e);
+        }
     }
 
     /** Ignores the annotation on a value that is written as a whole. Jackson 3 would pass null to a constructor. */

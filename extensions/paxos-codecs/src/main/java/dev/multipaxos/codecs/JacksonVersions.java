@@ -18,14 +18,15 @@ final class JacksonVersions {
     /** Must be called before a mapper is built, which would fail with a {@link LinkageError}. */
     static void check() {
         Version databind = PackageVersion.VERSION;
-        if (databind.getMajorVersion() == 3 && databind.getMinorVersion() == 0) {
-            throw new IllegalStateException("the JSON codec needs Jackson 3.1 or later, but found jackson-databind "
-                    + databind + ". Use Spring Boot 4.0.4 or later, or import a newer tools.jackson:jackson-bom");
+        // Earlier versions decode some stored commands differently, or write dates in another form.
+        if (databind.compareTo(new Version(3, 1, 4, null, databind.getGroupId(), databind.getArtifactId())) < 0) {
+            throw new IllegalStateException("the JSON codec needs Jackson 3.1.4 or later, but found jackson-databind "
+                    + databind + ". Use Spring Boot 4.0.7 or later, or import a newer tools.jackson:jackson-bom");
         }
         if (!HAS_ANNOTATIONS_21) {
             throw new IllegalStateException("the JSON codec needs com.fasterxml.jackson.core:jackson-annotations 2.21"
-                    + " or later, but found an older version. Declare that dependency with version 2.21, or use the"
-                    + " latest Spring Boot 3.5; see docs/guide/json.md");
+                    + " or later, but found an older version. Declare that dependency with version 2.21, or use"
+                    + " Spring Boot 3.5.13 or later; see docs/guide/json.md");
         }
     }
 

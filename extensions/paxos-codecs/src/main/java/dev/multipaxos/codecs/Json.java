@@ -9,9 +9,10 @@ import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Creates thread-safe JSON codecs. Records and sealed interfaces need no annotations. Fields, map keys and set elements
- * are sorted, so every member writes the same bytes. A codec throws {@link IllegalArgumentException} on invalid input,
- * which includes unknown fields: a member that ignored a part of a command would diverge from the others.
+ * Creates thread-safe JSON codecs with Jackson 3. Records and sealed interfaces need no annotations. Fields, map keys
+ * and set elements are sorted, so every member writes the same bytes. A codec throws {@link IllegalArgumentException}
+ * on invalid input, which includes unknown fields: a member that ignored a part of a command would diverge from the
+ * others.
  *
  * <p>A command or query is refused with {@link dev.multipaxos.PaxosException.NotExecuted} if decoding would lose or
  * change its content. In a field of type {@code Object}, a value may arrive in another class: a {@code UUID} as a
@@ -29,7 +30,21 @@ import tools.jackson.databind.json.JsonMapper;
  *       Comparable}, and needs a Jackson key serializer and deserializer.
  *   <li>Times are ISO 8601 strings, {@link Bytes} are Base64 strings, and a null result is {@code null}.
  *   <li>Null fields are not written. A command also omits its empty {@code Optional} fields.
+ *   <li>The format does not follow the defaults of Jackson 3. For example, an enum is written by its name, a missing
+ *       primitive is zero, and the names of a constructor's parameters are ignored. A customizer that changes such a
+ *       setting changes the meaning of stored commands.
  * </ul>
+ *
+ * <h2>Jackson 2</h2>
+ *
+ * <p>The annotations in {@code com.fasterxml.jackson.annotation} belong to both versions of Jackson. Jackson 3 would
+ * ignore those in {@code com.fasterxml.jackson.databind.annotation}, and does not know the {@code JsonNode} of Jackson
+ * 2. The methods of this class throw {@link IllegalArgumentException} if the type, or the declared type of one of its
+ * parts, depends on them. Any other such class is rejected when a value first contains it. A class is accepted if it
+ * also has each annotation of Jackson 3, directly or through a mix-in, or if it has a serializer and a deserializer.
+ *
+ * <p>The methods throw {@link IllegalStateException} if jackson-databind is older than 3.1.4, or jackson-annotations is
+ * older than 2.21.
  *
  * <h2>Refused values</h2>
  *
@@ -64,8 +79,10 @@ import tools.jackson.databind.json.JsonMapper;
  *       each member</td> <td>Declare a {@code Map}</td></tr>
  *   <tr><td>a map with {@code Bytes} or records as keys</td> <td>an error</td> <td>Use string keys, or a list of
  *       records</td></tr>
- *   <tr><td>a number of more than 1,000 digits, or more than 1,000 levels of nesting</td> <td>an error in Jackson 2.15
- *       and later</td> <td>Use a string, or a flat structure</td></tr>
+ *   <tr><td>a number of more than 1,000 digits, or more than 1,000 levels of nesting</td> <td>an error</td> <td>Use a
+ *       string, or a flat structure</td></tr>
+ *   <tr><td>a string of more than 20 million characters, or a map key of more than 50,000 bytes</td> <td>an error</td>
+ *       <td>Split the value</td></tr>
  * </table>
  *
  * <p>What the table says about enums also applies to arrays, and to other objects that have no {@code hashCode} of

@@ -13,6 +13,7 @@ import japicmp.model.JApiBehavior;
 import japicmp.model.JApiClass;
 import japicmp.model.JApiCompatibility;
 import japicmp.model.JApiCompatibilityChange;
+import japicmp.model.JApiMethod;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.module.ModuleDescriptor;
@@ -56,6 +57,12 @@ class PublicApiTest {
 
     /** The published modules that were added after the latest release, and so have no earlier API. */
     private static final Set<String> NOT_YET_RELEASED = Set.of();
+
+    /** The methods whose parameters were types of Jackson 2, and are now the same types of Jackson 3. */
+    private static final Set<String> TOOK_JACKSON_2 = Set.of(
+            "dev.multipaxos.codecs.Json.codec(com.fasterxml.jackson.core.type.TypeReference)",
+            "dev.multipaxos.codecs.Json.codec(com.fasterxml.jackson.core.type.TypeReference,java.util.function.Consumer)",
+            "dev.multipaxos.codecs.Json.codec(java.lang.Class,java.util.function.Consumer)");
 
     private static Path previous() throws IOException {
         return Version.directory(Version.previous());
@@ -258,12 +265,18 @@ class PublicApiTest {
             type.getConstructors().stream()
                     .filter(each -> !wasPackagePrivate(each))
                     .forEach(each -> noteBehavior(breaks, name, compatible, each));
-            type.getMethods().forEach(each -> {
+            type.getMethods().stream().filter(each -> !tookJackson2(each)).forEach(each -> {
                 noteBehavior(breaks, name, compatible, each);
                 note(breaks, name + "." + each.getName() + ", its result", compatible, each.getReturnType());
             });
         }
         return breaks;
+    }
+
+    private static boolean tookJackson2(JApiMethod method) {
+        return method.getOldMethod()
+                .filter(old -> TOOK_JACKSON_2.contains(old.getLongName()))
+                .isPresent();
     }
 
     /** japicmp also reports package-private constructors, which no application could call. */
