@@ -61,7 +61,8 @@ final class EnumOrdinalsModule extends SimpleModule {
         public ValueSerializer<?> modifyEnumSerializer(
                 SerializationConfig config, JavaType type, BeanDescription.Supplier bean, ValueSerializer<?> standard) {
             return standard instanceof EnumSerializer names && hasRenamedConstants(config, bean)
-                    ? new OrdinalSerializer(names, bean.findExpectedFormat(type.getRawClass()).getShape())
+                    ? new OrdinalSerializer(
+                            names, bean.findExpectedFormat(type.getRawClass()).getShape())
                     : standard;
         }
     }

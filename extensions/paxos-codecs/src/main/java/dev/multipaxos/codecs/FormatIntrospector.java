@@ -1,41 +1,41 @@
 package dev.multipaxos.codecs;
 
-import java.lang.annotation.Annotation;
-import com.fasterxml.jackson.annotation.JsonInclude;
-import java.util.Set;
-import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
-import java.time.Instant;
-import java.time.LocalTime;
-import java.time.LocalDateTime;
-import java.time.OffsetTime;
-import java.time.OffsetDateTime;
-import java.time.ZonedDateTime;
-import tools.jackson.databind.DeserializationConfig;
-import tools.jackson.databind.util.BeanUtil;
-import tools.jackson.databind.util.NameTransformer;
-import tools.jackson.databind.introspect.AnnotatedParameter;
-import tools.jackson.databind.introspect.AnnotatedClassResolver;
 import com.fasterxml.jackson.annotation.JsonFormat;
-import java.time.Duration;
-import tools.jackson.databind.JavaType;
-import tools.jackson.databind.introspect.AnnotatedMember;
-import tools.jackson.databind.introspect.AnnotatedMethod;
-import tools.jackson.databind.type.ResolvedRecursiveType;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
+import java.lang.annotation.Annotation;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.OffsetDateTime;
+import java.time.OffsetTime;
+import java.time.ZonedDateTime;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.JavaType;
 import tools.jackson.databind.cfg.MapperConfig;
 import tools.jackson.databind.introspect.Annotated;
 import tools.jackson.databind.introspect.AnnotatedClass;
+import tools.jackson.databind.introspect.AnnotatedClassResolver;
+import tools.jackson.databind.introspect.AnnotatedMember;
+import tools.jackson.databind.introspect.AnnotatedMethod;
+import tools.jackson.databind.introspect.AnnotatedParameter;
 import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import tools.jackson.databind.jsontype.NamedType;
 import tools.jackson.databind.jsontype.impl.StdTypeResolverBuilder;
+import tools.jackson.databind.type.ResolvedRecursiveType;
+import tools.jackson.databind.util.BeanUtil;
+import tools.jackson.databind.util.NameTransformer;
 
 /**
  * Identifies each implementation of a sealed interface by its simple name, unless annotations say otherwise, and keeps
@@ -142,7 +142,9 @@ final class FormatIntrospector extends JacksonAnnotationIntrospector {
         if (name != null || !(member instanceof AnnotatedParameter parameter)) {
             return name;
         }
-        return parameter.getOwner().annotations()
+        return parameter
+                .getOwner()
+                .annotations()
                 .filter(annotation -> annotation.annotationType().getName().equals("java.beans.ConstructorProperties"))
                 .flatMap(annotation -> Stream.of(namesIn(annotation)).skip(parameter.getIndex()))
                 .findFirst()
@@ -152,7 +154,8 @@ final class FormatIntrospector extends JacksonAnnotationIntrospector {
     /** Uses reflection, because the annotation belongs to the optional module {@code java.desktop}. */
     private static String[] namesIn(Annotation constructorProperties) {
         try {
-            return (String[]) constructorProperties.annotationType().getMethod("value").invoke(constructorProperties);
+            return (String[])
+                    constructorProperties.annotationType().getMethod("value").invoke(constructorProperties);
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("cannot read " + constructorProperties, e);
         }
@@ -166,7 +169,10 @@ final class FormatIntrospector extends JacksonAnnotationIntrospector {
             return names;
         }
         JavaType type = member.getType().isReferenceType() ? member.getType().getContentType() : member.getType();
-        if (type.isContainerType() || type.isEnumType() || type.isAbstract() || ClassFields.isFromJdk(type.getRawClass())) {
+        if (type.isContainerType()
+                || type.isEnumType()
+                || type.isAbstract()
+                || ClassFields.isFromJdk(type.getRawClass())) {
             return null;
         }
         AnnotatedClass annotated = AnnotatedClassResolver.resolve(config, type, config);

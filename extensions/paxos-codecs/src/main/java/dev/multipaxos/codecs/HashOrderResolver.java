@@ -1,17 +1,17 @@
 package dev.multipaxos.codecs;
 
-import java.util.Map;
-import tools.jackson.databind.AbstractTypeResolver;
-import tools.jackson.databind.DeserializationConfig;
-import tools.jackson.databind.JavaType;
 import java.lang.reflect.Modifier;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.AbstractTypeResolver;
+import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.JavaType;
 
 /**
  * Decodes a {@code HashSet} or {@code HashMap} as its linked subclass if its order would depend on identity hash codes,

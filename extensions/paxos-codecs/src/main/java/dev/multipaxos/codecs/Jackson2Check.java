@@ -98,7 +98,8 @@ final class Jackson2Check {
         var ignored = config.getDefaultPropertyIgnorals(bean.getBeanClass(), bean.getClassInfo());
         for (BeanPropertyDefinition property : bean.findProperties()) {
             AnnotatedMember member = property.getAccessor();
-            boolean isIgnored = ignored != null && ignored.findIgnoredForSerialization().contains(property.getName());
+            boolean isIgnored =
+                    ignored != null && ignored.findIgnoredForSerialization().contains(property.getName());
             if (member != null && !isIgnored && !namesSerializer(member)) {
                 parts.add(member.getType());
                 addSubtypes(member, parts);
@@ -171,13 +172,19 @@ final class Jackson2Check {
 
         @Override
         public ValueSerializer<?> modifyMapSerializer(
-                SerializationConfig config, MapType type, BeanDescription.Supplier bean, ValueSerializer<?> serializer) {
+                SerializationConfig config,
+                MapType type,
+                BeanDescription.Supplier bean,
+                ValueSerializer<?> serializer) {
             return check(mapper, bean, serializer);
         }
 
         @Override
         public ValueSerializer<?> modifyKeySerializer(
-                SerializationConfig config, JavaType type, BeanDescription.Supplier bean, ValueSerializer<?> serializer) {
+                SerializationConfig config,
+                JavaType type,
+                BeanDescription.Supplier bean,
+                ValueSerializer<?> serializer) {
             return check(mapper, bean, serializer);
         }
     }

@@ -26,7 +26,8 @@ final class Jackson2Usage {
     private static final String OLD = "com.fasterxml.jackson.databind.annotation.";
     private static final String NEW = "tools.jackson.databind.annotation.";
     private static final String SERIALIZABLE = "com.fasterxml.jackson.databind.JsonSerializable";
-    private static final Set<String> OLD_TYPES = Set.of(SERIALIZABLE, "com.fasterxml.jackson.databind.util.TokenBuffer");
+    private static final Set<String> OLD_TYPES =
+            Set.of(SERIALIZABLE, "com.fasterxml.jackson.databind.util.TokenBuffer");
     private static final Pattern OLD_DESCRIPTOR = Pattern.compile("L" + OLD.replace('.', '/') + "(\\w+);");
 
     /** The names of the annotations that a class file mentions only for Jackson 2, if Jackson 2 is missing. */
@@ -73,7 +74,8 @@ final class Jackson2Usage {
     }
 
     private static String problem(String place, String name) {
-        return place + " has Jackson 2's annotation @" + name + ", but the JSON codec uses Jackson 3, which would ignore"
+        return place + " has Jackson 2's annotation @" + name
+                + ", but the JSON codec uses Jackson 3, which would ignore"
                 + " it. Replace it with " + NEW + name + ", or add that annotation, directly or with a mix-in; see"
                 + " docs/guide/json.md";
     }

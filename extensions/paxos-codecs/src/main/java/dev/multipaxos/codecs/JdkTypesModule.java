@@ -1,36 +1,36 @@
 package dev.multipaxos.codecs;
 
-import java.time.Year;
-import java.time.format.DateTimeFormatter;
-import java.util.concurrent.atomic.AtomicReference;
-import tools.jackson.databind.DeserializationContext;
-import tools.jackson.databind.cfg.DateTimeFeature;
-import tools.jackson.databind.type.ReferenceType;
-import tools.jackson.databind.jsontype.TypeDeserializer;
-import tools.jackson.databind.deser.jdk.AtomicReferenceDeserializer;
-import tools.jackson.databind.ext.javatime.ser.YearSerializer;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import java.text.DateFormat;
 import java.time.Month;
+import java.time.Year;
+import java.time.format.DateTimeFormatter;
 import java.util.Date;
 import java.util.Locale;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.SerializationConfig;
 import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.deser.Deserializers;
+import tools.jackson.databind.deser.jdk.AtomicReferenceDeserializer;
 import tools.jackson.databind.deser.jdk.EnumDeserializer;
+import tools.jackson.databind.ext.javatime.ser.YearSerializer;
+import tools.jackson.databind.jsontype.TypeDeserializer;
 import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.ser.Serializers;
 import tools.jackson.databind.ser.jdk.DateTimeSerializerBase;
 import tools.jackson.databind.ser.jdk.EnumSerializer;
 import tools.jackson.databind.ser.std.ToStringSerializer;
+import tools.jackson.databind.type.ReferenceType;
 import tools.jackson.databind.util.EnumResolver;
 
 /** Keeps the stored form of the JDK's types for which Jackson 3 has another form and no setting. */

@@ -1,10 +1,5 @@
 package dev.multipaxos.codecs;
 
-import tools.jackson.databind.JavaType;
-import tools.jackson.databind.ObjectMapper;
-import tools.jackson.databind.ObjectReader;
-import tools.jackson.databind.ObjectWriter;
-import tools.jackson.databind.module.SimpleModule;
 import dev.multipaxos.Codec;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
@@ -13,6 +8,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.module.SimpleModule;
 
 /**
  * The codec that {@link Json} creates. Thread-safe.
@@ -126,8 +126,10 @@ final class JsonCodec<T> implements Codec<T> {
     public T decodeAtVersion(Bytes bytes, int version) {
         ObjectReader restricted = readersByVersion.get(version);
         if (restricted == null) {
-            restricted =
-                    mapper.rebuild().addModule(new VersionModule(version)).build().readerFor(type);
+            restricted = mapper.rebuild()
+                    .addModule(new VersionModule(version))
+                    .build()
+                    .readerFor(type);
             readersByVersion.put(version, restricted);
         }
         try {

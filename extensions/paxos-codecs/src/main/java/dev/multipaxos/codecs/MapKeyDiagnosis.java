@@ -1,17 +1,17 @@
 package dev.multipaxos.codecs;
 
+import dev.multipaxos.bytes.Bytes;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.BeanProperty;
+import tools.jackson.databind.DatabindException;
 import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.JavaType;
-import tools.jackson.databind.DatabindException;
 import tools.jackson.databind.KeyDeserializer;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.deser.ContextualKeyDeserializer;
 import tools.jackson.databind.exc.InvalidDefinitionException;
 import tools.jackson.databind.module.SimpleModule;
-import dev.multipaxos.bytes.Bytes;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Explains Jackson's failures on unsupported map keys. Jackson's own messages omit the field, or advise turning off the
@@ -29,14 +29,15 @@ final class MapKeyDiagnosis {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof JacksonException mapping) {
                 for (JacksonException.Reference step : mapping.getPath()) {
-                    path.append(step.getPropertyName() == null ? "[" + step.getIndex() + "]" : "." + step.getPropertyName());
+                    path.append(
+                            step.getPropertyName() == null
+                                    ? "[" + step.getIndex() + "]"
+                                    : "." + step.getPropertyName());
                 }
             }
             message = String.valueOf(cause.getMessage());
         }
-        return message.contains("INCOMPARABLE_KEY")
-                ? path + " has map keys that cannot be sorted" + ADVICE
-                : null;
+        return message.contains("INCOMPARABLE_KEY") ? path + " has map keys that cannot be sorted" + ADVICE : null;
     }
 
     /** {@return the explanation; null if the decoding failed for another reason} */
@@ -70,8 +71,7 @@ final class MapKeyDiagnosis {
         }
 
         @Override
-        public KeyDeserializer createContextual(DeserializationContext context, @Nullable BeanProperty property)
-                {
+        public KeyDeserializer createContextual(DeserializationContext context, @Nullable BeanProperty property) {
             if (!isFound && property != null && property.getMember() != null) {
                 field = property.getMember().getDeclaringClass().getSimpleName() + "." + property.getName();
                 isFound = true;

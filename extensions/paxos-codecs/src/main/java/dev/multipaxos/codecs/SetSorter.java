@@ -1,24 +1,24 @@
 package dev.multipaxos.codecs;
 
-import tools.jackson.databind.DeserializationContext;
-import tools.jackson.databind.SerializationContext;
-import java.util.function.Supplier;
-import tools.jackson.databind.BeanDescription;
-import tools.jackson.databind.JavaType;
-import tools.jackson.databind.ValueSerializer;
-import tools.jackson.databind.ObjectMapper;
-import tools.jackson.databind.ObjectWriter;
-import tools.jackson.databind.SerializationConfig;
-import tools.jackson.databind.ser.ValueSerializerModifier;
-import tools.jackson.databind.ser.std.StdConvertingSerializer;
-import tools.jackson.databind.type.CollectionType;
-import tools.jackson.databind.type.TypeFactory;
-import tools.jackson.databind.util.Converter;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.SerializationConfig;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.ser.ValueSerializerModifier;
+import tools.jackson.databind.ser.std.StdConvertingSerializer;
+import tools.jackson.databind.type.CollectionType;
+import tools.jackson.databind.type.TypeFactory;
+import tools.jackson.databind.util.Converter;
 
 /** Writes the elements of a set in the order of their JSON text, because iteration order differs between JVMs. */
 final class SetSorter extends ValueSerializerModifier {
@@ -32,7 +32,10 @@ final class SetSorter extends ValueSerializerModifier {
 
     @Override
     public ValueSerializer<?> modifyCollectionSerializer(
-            SerializationConfig config, CollectionType type, BeanDescription.Supplier bean, ValueSerializer<?> serializer) {
+            SerializationConfig config,
+            CollectionType type,
+            BeanDescription.Supplier bean,
+            ValueSerializer<?> serializer) {
         return type.isTypeOrSubTypeOf(Set.class)
                 ? new StdConvertingSerializer(new ListConverter(mapper.get(), type))
                 : serializer;

@@ -1,20 +1,7 @@
 package dev.multipaxos.codecs;
 
-import com.fasterxml.jackson.annotation.JsonFormat;
-import org.jspecify.annotations.Nullable;
-import tools.jackson.databind.ser.BeanSerializerFactory;
-import tools.jackson.databind.ser.SerializerFactory;
-import tools.jackson.databind.cfg.SerializerFactoryConfig;
-import tools.jackson.databind.SerializationContext;
-import tools.jackson.databind.ValueSerializer;
-import tools.jackson.databind.DatabindContext;
-import tools.jackson.databind.JavaType;
-import tools.jackson.databind.BeanDescription;
-import tools.jackson.databind.DeserializationConfig;
-import tools.jackson.databind.jsontype.PolymorphicTypeValidator;
-import tools.jackson.databind.deser.BeanDeserializerBuilder;
-import tools.jackson.databind.deser.ValueDeserializerModifier;
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
+import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.multipaxos.bytes.Bytes;
 import java.util.LinkedHashSet;
@@ -23,20 +10,33 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.core.StreamWriteConstraints;
 import tools.jackson.core.StreamWriteFeature;
 import tools.jackson.core.json.JsonFactory;
 import tools.jackson.core.json.JsonWriteFeature;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.DatabindContext;
+import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JavaType;
 import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.SerializationFeature;
+import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.cfg.DateTimeFeature;
+import tools.jackson.databind.cfg.SerializerFactoryConfig;
+import tools.jackson.databind.deser.BeanDeserializerBuilder;
+import tools.jackson.databind.deser.ValueDeserializerModifier;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.jsontype.PolymorphicTypeValidator;
 import tools.jackson.databind.module.SimpleAbstractTypeResolver;
 import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.ser.BeanSerializerFactory;
+import tools.jackson.databind.ser.SerializerFactory;
 import tools.jackson.databind.util.StdDateFormat;
 
 /**
@@ -182,7 +182,8 @@ final class StoredFormat {
                 DeserializationConfig config, BeanDescription.Supplier bean, BeanDeserializerBuilder builder) {
             builder.getProperties().forEachRemaining(property -> {
                 if (property.getMember() != null
-                        && config.getAnnotationIntrospector().findUnwrappingNameTransformer(config, property.getMember())
+                        && config.getAnnotationIntrospector()
+                                        .findUnwrappingNameTransformer(config, property.getMember())
                                 != null) {
                     builder.setIgnoreUnknownProperties(true);
                 }

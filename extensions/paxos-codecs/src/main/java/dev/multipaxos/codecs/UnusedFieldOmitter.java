@@ -1,5 +1,13 @@
 package dev.multipaxos.codecs;
 
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.DatabindException;
@@ -10,14 +18,6 @@ import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.ser.BeanPropertyWriter;
 import tools.jackson.databind.ser.ValueSerializerModifier;
 import tools.jackson.databind.util.ClassUtil;
-import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
-import java.util.OptionalDouble;
-import java.util.OptionalInt;
-import java.util.OptionalLong;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Omits the empty optionals and the {@link Since} fields of a command if decoding restores them anyway. A member that
@@ -37,9 +37,8 @@ final class UnusedFieldOmitter extends ValueSerializerModifier {
         private static final long serialVersionUID = 1;
 
         VaryingDefaultException(String field) {
-            super(
-                    field + " has a different initial value in each object, so members would decode an old command"
-                            + " differently. Give the field a constant initial value, and set it before you propose");
+            super(field + " has a different initial value in each object, so members would decode an old command"
+                    + " differently. Give the field a constant initial value, and set it before you propose");
         }
     }
 

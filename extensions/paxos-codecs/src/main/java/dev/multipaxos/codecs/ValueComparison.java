@@ -1,11 +1,5 @@
 package dev.multipaxos.codecs;
 
-import tools.jackson.core.JsonParser;
-import tools.jackson.core.JacksonException;
-import tools.jackson.databind.DeserializationFeature;
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.ObjectMapper;
-import tools.jackson.databind.ObjectReader;
 import java.lang.reflect.Field;
 import java.math.BigDecimal;
 import java.net.URL;
@@ -30,6 +24,12 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.ObjectReader;
 
 /**
  * Compares a proposed value with its decoded copy, field by field. It does not rely on the application's {@code equals}
@@ -277,8 +277,7 @@ final class ValueComparison {
     }
 
     /** Pairs the entries by equal keys. If some key has no equal partner, pairs them by their JSON text instead. */
-    private @Nullable Difference compareEntries(List<Entry> proposed, List<Entry> decoded, boolean isMap)
-            {
+    private @Nullable Difference compareEntries(List<Entry> proposed, List<Entry> decoded, boolean isMap) {
         Map<@Nullable Object, Entry> byKey = new HashMap<>();
         decoded.forEach(entry -> byKey.put(entry.key(), entry));
         List<Entry> partners = new ArrayList<>(proposed.size());
@@ -304,8 +303,7 @@ final class ValueComparison {
         return entries.stream().sorted(Comparator.comparing(texts::get)).toList();
     }
 
-    private @Nullable Difference comparePairs(List<Entry> proposed, List<Entry> decoded, boolean isMap)
-            {
+    private @Nullable Difference comparePairs(List<Entry> proposed, List<Entry> decoded, boolean isMap) {
         for (int i = 0; i < proposed.size(); i++) {
             Entry entry = proposed.get(i);
             Difference difference = compare(entry.key(), decoded.get(i).key());

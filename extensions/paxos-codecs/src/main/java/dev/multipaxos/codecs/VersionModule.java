@@ -1,16 +1,21 @@
 package dev.multipaxos.codecs;
 
-import tools.jackson.databind.cfg.MapperConfig;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import java.lang.reflect.Field;
+import java.lang.reflect.RecordComponent;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
 import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.BeanProperty;
+import tools.jackson.databind.DatabindException;
 import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.JavaType;
-import tools.jackson.databind.ValueDeserializer;
-import tools.jackson.databind.DatabindException;
 import tools.jackson.databind.KeyDeserializer;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.cfg.MapperConfig;
 import tools.jackson.databind.deser.ValueDeserializerModifier;
 import tools.jackson.databind.deser.std.DelegatingDeserializer;
 import tools.jackson.databind.introspect.Annotated;
@@ -19,11 +24,6 @@ import tools.jackson.databind.introspect.AnnotatedParameter;
 import tools.jackson.databind.introspect.NopAnnotationIntrospector;
 import tools.jackson.databind.jsontype.TypeDeserializer;
 import tools.jackson.databind.module.SimpleModule;
-import java.lang.reflect.Field;
-import java.lang.reflect.RecordComponent;
-import java.util.HashMap;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Makes a mapper reject the JSON that one version of the application does not know, according to {@link Since}. The
@@ -127,8 +127,7 @@ final class VersionModule extends SimpleModule {
         }
 
         @Override
-        public Object deserializeWithType(JsonParser in, DeserializationContext context, TypeDeserializer types)
-                {
+        public Object deserializeWithType(JsonParser in, DeserializationContext context, TypeDeserializer types) {
             throw refusal(element, since);
         }
     }
@@ -165,7 +164,10 @@ final class VersionModule extends SimpleModule {
 
         @Override
         public ValueDeserializer<?> modifyEnumDeserializer(
-                DeserializationConfig config, JavaType type, BeanDescription.Supplier bean, ValueDeserializer<?> deserializer) {
+                DeserializationConfig config,
+                JavaType type,
+                BeanDescription.Supplier bean,
+                ValueDeserializer<?> deserializer) {
             NewConstants constants = newConstants(type.getRawClass());
             return constants.byName().isEmpty() ? deserializer : new EnumDeserializer(deserializer, constants);
         }

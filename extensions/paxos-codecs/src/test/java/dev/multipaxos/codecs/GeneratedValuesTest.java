@@ -3,8 +3,6 @@ package dev.multipaxos.codecs;
 import static dev.multipaxos.codecs.ValueGenerator.describe;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import tools.jackson.core.type.TypeReference;
-import tools.jackson.databind.cfg.PackageVersion;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
@@ -22,6 +20,8 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.core.type.TypeReference;
+import tools.jackson.databind.cfg.PackageVersion;
 
 /** Proposes generated values of generated types to a node. The build runs it with the oldest and newest Jackson. */
 class GeneratedValuesTest {

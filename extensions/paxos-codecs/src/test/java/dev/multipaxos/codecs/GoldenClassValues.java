@@ -1,10 +1,51 @@
 package dev.multipaxos.codecs;
 
-import com.fasterxml.jackson.annotation.*;
+import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonAnyGetter;
+import com.fasterxml.jackson.annotation.JsonAnySetter;
+import com.fasterxml.jackson.annotation.JsonAutoDetect;
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonIdentityInfo;
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonIncludeProperties;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonPropertyOrder;
+import com.fasterxml.jackson.annotation.JsonRawValue;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonTypeName;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.annotation.JsonValue;
+import com.fasterxml.jackson.annotation.JsonView;
+import com.fasterxml.jackson.annotation.Nulls;
+import com.fasterxml.jackson.annotation.ObjectIdGenerators;
 import dev.multipaxos.bytes.Bytes;
+import java.beans.ConstructorProperties;
 import java.math.BigDecimal;
-import java.time.*;
-import java.util.*;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalTime;
+import java.time.Month;
+import java.time.Year;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Date;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
 import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.PropertyNamingStrategies;
@@ -33,9 +74,13 @@ final class GoldenClassValues {
 
     record Empty() {}
 
-    record Names(int zeta, int URL, int aB, int Ab, int isOn, boolean isOff, int getX, int _a, int \u00e9) {}
+    record Names(int zeta, int URL, int aB, int Ab, int isOn, boolean isOff, int getX, int _a, int a1) {}
 
-    record Renamed(@JsonProperty("z") int a, @JsonAlias("old") int b, @JsonIgnore int c, @JsonProperty(index = 0) int d) {}
+    record Renamed(
+            @JsonProperty("z") int a,
+            @JsonAlias("old") int b,
+            @JsonIgnore int c,
+            @JsonProperty(index = 0) int d) {}
 
     record Accessors(String name, List<String> tags) {
         Accessors {
@@ -78,7 +123,11 @@ final class GoldenClassValues {
         }
     }
 
-    record Grown(long amount, @Since(2) Optional<Long> times, @Since(2) int count, @Since(2) String note) {}
+    record Grown(
+            long amount,
+            @Since(2) Optional<Long> times,
+            @Since(2) int count,
+            @Since(2) String note) {}
 
     private static void records(GoldenRecorder golden) {
         golden.of(Empty.class).values(new Empty()).stored("[]", "''");
@@ -229,7 +278,11 @@ final class GoldenClassValues {
         changed.limit = 0;
         golden.of(Fields.class)
                 .values(new Fields(), changed)
-                .stored("{}", "{'boxed':6,'id':null,'list':null,'optional':null,'owner':null,'count':null}", "{'cache':1}", "{'shared':2}");
+                .stored(
+                        "{}",
+                        "{'boxed':6,'id':null,'list':null,'optional':null,'owner':null,'count':null}",
+                        "{'cache':1}",
+                        "{'shared':2}");
         golden.of(Bean.class)
                 .values(new Bean())
                 .stored("{'url':'a'}", "{'URL':'a'}", "{'xcoord':1}", "{'XCoord':1}", "{'active':false}", "{'up':'a'}");
@@ -346,7 +399,7 @@ final class GoldenClassValues {
         final int b;
         final int a;
 
-        @java.beans.ConstructorProperties({"b", "a"})
+        @ConstructorProperties({"b", "a"})
         BeansConstructor(int first, int second) {
             this.b = first;
             this.a = second;
@@ -460,7 +513,8 @@ final class GoldenClassValues {
         ZERO
     }
 
-    record Ordinals(@JsonFormat(shape = JsonFormat.Shape.NUMBER) Digits number, Digits text) {}
+    record Ordinals(
+            @JsonFormat(shape = JsonFormat.Shape.NUMBER) Digits number, Digits text) {}
 
     @JsonFormat(shape = JsonFormat.Shape.OBJECT)
     enum Described {
@@ -470,7 +524,9 @@ final class GoldenClassValues {
     }
 
     private static void enums(GoldenRecorder golden) {
-        golden.of(Size.class).values(Size.values()).stored("'huge'", "'EXTRA'", "'size 0'", "1", "'1'", "'TINY'", "' SMALL '", "''");
+        golden.of(Size.class)
+                .values(Size.values())
+                .stored("'huge'", "'EXTRA'", "'size 0'", "1", "'1'", "'TINY'", "' SMALL '", "''");
         golden.of(new TypeReference<Map<Size, Code>>() {})
                 .values(Map.of(Size.SMALL, Code.A, Size.LARGE, Code.B, Size.EXTRA, Code.A))
                 .stored("{'TINY':65}", "{'size 0':65}", "{'0':65}");
@@ -505,7 +561,8 @@ final class GoldenClassValues {
         OFF {}
     }
 
-    record Batch(List<Command> list, Set<Nested> set, Map<String, Command> map, Put put, Command[] array, Object any) implements Command {}
+    record Batch(List<Command> list, Set<Nested> set, Map<String, Command> map, Put put, Command[] array, Object any)
+            implements Command {}
 
     sealed interface Result<T> {}
 
@@ -553,9 +610,12 @@ final class GoldenClassValues {
 
     record Envelope(
             @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, include = JsonTypeInfo.As.EXTERNAL_PROPERTY, property = "type")
-                    @JsonSubTypes(@JsonSubTypes.Type(value = Single.class, name = "single"))
-                    Object body,
-            @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "op") Command command,
+            @JsonSubTypes(@JsonSubTypes.Type(value = Single.class, name = "single"))
+            Object body,
+
+            @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "op")
+            Command command,
+
             @JsonTypeInfo(use = JsonTypeInfo.Id.CLASS) Number number,
             @JsonTypeInfo(use = JsonTypeInfo.Id.NONE) List<Command> untyped) {}
 
@@ -569,15 +629,35 @@ final class GoldenClassValues {
 
     record Untyped(@JsonTypeInfo(use = JsonTypeInfo.Id.NONE) Command command) {}
 
-    record ByClass(@JsonTypeInfo(use = JsonTypeInfo.Id.CLASS) Object value) {}
+    record ByClass(
+            @JsonTypeInfo(use = JsonTypeInfo.Id.CLASS) Object value) {}
 
     private static void subtypes(GoldenRecorder golden) {
         Put put = new Put("k", Optional.empty());
         golden.of(Command.class)
-                .values(put, new Put("k", Optional.of(new Clear())), new Swap(), new Text("t"), new Mutable(), Switch.ON, Switch.OFF)
-                .values(new Batch(List.of(put, Switch.ON), Set.of(new Swap(), new Clear()), Map.of("a", put), put, new Command[] {put}, null))
+                .values(
+                        put,
+                        new Put("k", Optional.of(new Clear())),
+                        new Swap(),
+                        new Text("t"),
+                        new Mutable(),
+                        Switch.ON,
+                        Switch.OFF)
+                .values(new Batch(
+                        List.of(put, Switch.ON),
+                        Set.of(new Swap(), new Clear()),
+                        Map.of("a", put),
+                        put,
+                        new Command[] {put},
+                        null))
                 .values(new Batch(null, null, null, null, null, put))
-                .stored("{'key':'k','@type':'Put'}", "{'key':'k'}", "{'@type':'Clear'}", "{'@type':'Swap'}", "{'@type':null}", "null");
+                .stored(
+                        "{'key':'k','@type':'Put'}",
+                        "{'key':'k'}",
+                        "{'@type':'Clear'}",
+                        "{'@type':'Swap'}",
+                        "{'@type':null}",
+                        "null");
         golden.of(Put.class).values(put).stored("{'@type':'Put'}");
         golden.of(Nested.class).values(new Clear()).stored("{'@type':'Put'}");
         golden.of(new TypeReference<Result<Long>>() {}).values(new Ok<>(1L));
@@ -595,7 +675,8 @@ final class GoldenClassValues {
                 .values(new Envelope(null, null, 1L, null), new Envelope(null, null, null, List.of(put)));
         golden.of(Labelled.class).stored("{'body':{'value':'a'},'type':'single'}");
         golden.of(Untyped.class).values(new Untyped(put));
-        golden.of(ByClass.class).values(new ByClass(new Single("a")), new ByClass(1L), new ByClass(new HashSet<>(Set.of("b", "a"))));
+        golden.of(ByClass.class)
+                .values(new ByClass(new Single("a")), new ByClass(1L), new ByClass(new HashSet<>(Set.of("b", "a"))));
     }
 
     @JsonPropertyOrder({"z", "y"})
@@ -625,7 +706,9 @@ final class GoldenClassValues {
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) int number,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) Long boxed,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) UUID id,
-            @JsonInclude(content = JsonInclude.Include.NON_NULL) Map<String, String> map) {}
+
+            @JsonInclude(content = JsonInclude.Include.NON_NULL)
+            Map<String, String> map) {}
 
     @JsonInclude(JsonInclude.Include.NON_DEFAULT)
     static final class Defaults {
@@ -660,8 +743,12 @@ final class GoldenClassValues {
 
     @JsonIgnoreProperties(value = "gone", ignoreUnknown = false)
     record Access(
-            @JsonProperty(access = JsonProperty.Access.READ_ONLY) int read,
-            @JsonProperty(access = JsonProperty.Access.WRITE_ONLY) int write,
+            @JsonProperty(access = JsonProperty.Access.READ_ONLY)
+            int read,
+
+            @JsonProperty(access = JsonProperty.Access.WRITE_ONLY)
+            int write,
+
             @JsonView(String.class) int viewed,
             @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> list) {}
 
@@ -692,7 +779,10 @@ final class GoldenClassValues {
     record Custom(
             @JsonSerialize(using = ToStringSerializer.class) long id,
             @JsonSerialize(converter = Upper.class) String code,
-            @JsonSerialize(contentUsing = ToStringSerializer.class) Set<Long> ids,
+
+            @JsonSerialize(contentUsing = ToStringSerializer.class)
+            Set<Long> ids,
+
             @JsonDeserialize(as = TreeSet.class) Set<String> sorted,
             @JsonRawValue String raw) {}
 
@@ -701,7 +791,15 @@ final class GoldenClassValues {
         golden.of(Indexed.class).values(new Indexed());
         golden.of(Snake.class).values(new Snake(1, 2, 3, 4));
         golden.of(Included.class)
-                .values(new Included(null, Set.of(), List.of(), Optional.empty(), 0, 0L, new UUID(0, 0), Collections.singletonMap("a", null)));
+                .values(new Included(
+                        null,
+                        Set.of(),
+                        List.of(),
+                        Optional.empty(),
+                        0,
+                        0L,
+                        new UUID(0, 0),
+                        Collections.singletonMap("a", null)));
         Defaults zeros = new Defaults();
         zeros.a = 0;
         zeros.b = "";
@@ -713,14 +811,23 @@ final class GoldenClassValues {
         Flat flat = new Flat();
         flat.inner = new Creator(1, Optional.empty());
         golden.of(Flat.class).values(flat, new Flat()).stored("{'unknown':1}");
-        golden.of(FlatRecord.class).values(new FlatRecord(1, new Single("a"), 2)).stored("{}");
+        golden.of(FlatRecord.class)
+                .values(new FlatRecord(1, new Single("a"), 2))
+                .stored("{}");
         golden.of(Access.class).values(new Access(1, 2, 3, null)).stored("{'gone':1,'read':1,'write':2,'list':null}");
         golden.of(Listed.class).values(new Listed(0, 1, 2));
         Shared shared = new Shared();
         golden.of(Shared[].class).values(new Shared[] {shared, shared});
         golden.of(ByGetters.class).values(new ByGetters());
-        golden.of(Custom.class).values(new Custom(1, "A", Set.of(9L, 10L), Set.of("b", "a"), null), new Custom(1, "a", null, null, "[1]"));
-        golden.of("lenient Single", Json.codec(Single.class, mapper -> mapper.disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)))
+        golden.of(Custom.class)
+                .values(
+                        new Custom(1, "A", Set.of(9L, 10L), Set.of("b", "a"), null),
+                        new Custom(1, "a", null, null, "[1]"));
+        golden.of(
+                        "lenient Single",
+                        Json.codec(
+                                Single.class,
+                                mapper -> mapper.disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)))
                 .stored("{'other':[1],'value':'a'}");
     }
 
@@ -739,10 +846,15 @@ final class GoldenClassValues {
     record DateFormats(
             @JsonFormat(shape = JsonFormat.Shape.NUMBER) Date millis,
             @JsonFormat(shape = JsonFormat.Shape.STRING) Date text,
-            @JsonFormat(pattern = "yyyy-MM-dd HH:mm:ss.SSSXXX") Date pattern,
+
+            @JsonFormat(pattern = "yyyy-MM-dd HH:mm:ss.SSSXXX")
+            Date pattern,
+
             @JsonFormat(timezone = "Europe/Paris") Date zoned,
             @JsonFormat(timezone = "UTC") Date utc,
-            @JsonFormat(pattern = "yyyy-MM-dd HH:mm:ss.SSS", timezone = "UTC") Instant instant) {}
+
+            @JsonFormat(pattern = "yyyy-MM-dd HH:mm:ss.SSS", timezone = "UTC")
+            Instant instant) {}
 
     record Months(
             @JsonFormat(shape = JsonFormat.Shape.NUMBER) Month number,
@@ -755,9 +867,13 @@ final class GoldenClassValues {
             @JsonFormat(shape = JsonFormat.Shape.NUMBER_INT) LocalDate day,
             @JsonFormat(shape = JsonFormat.Shape.NUMBER_INT) List<LocalTime> times) {}
 
-    record Shaped(@JsonFormat(shape = JsonFormat.Shape.ARRAY) Put put) {}
+    record Shaped(
+            @JsonFormat(shape = JsonFormat.Shape.ARRAY) Put put) {}
 
-    record NotFlat(@JsonUnwrapped Map<String, Long> map, @JsonUnwrapped Wrapped text, @JsonUnwrapped long number) {}
+    record NotFlat(
+            @JsonUnwrapped Map<String, Long> map,
+            @JsonUnwrapped Wrapped text,
+            @JsonUnwrapped long number) {}
 
     @JsonInclude(JsonInclude.Include.NON_DEFAULT)
     record Empties(Bytes bytes, Locale locale, List<String> list) {}
@@ -767,7 +883,8 @@ final class GoldenClassValues {
         Instant instant = Instant.ofEpochMilli(1_500);
         Date date = Date.from(instant);
         golden.of(Tuple.class).values(new Tuple(1, null, Optional.empty())).stored("['a']");
-        golden.of(Formats.class).values(new Formats(1, new BigDecimal("1E+3"), true, day, day, instant, Duration.ofSeconds(5)));
+        golden.of(Formats.class)
+                .values(new Formats(1, new BigDecimal("1E+3"), true, day, day, instant, Duration.ofSeconds(5)));
         golden.of(DateFormats.class).values(new DateFormats(date, date, date, date, date, instant));
         golden.of(Integers.class).values(new Integers(instant, day, List.of(LocalTime.MAX)));
         golden.of(Shaped.class).values(new Shaped(new Put("k", Optional.of(new Clear()))));

@@ -3,6 +3,7 @@ package dev.multipaxos.codecs;
 import dev.multipaxos.bytes.Bytes;
 import java.io.File;
 import java.io.Serializable;
+import java.lang.reflect.Type;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.net.InetAddress;
@@ -14,10 +15,62 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Time;
 import java.sql.Timestamp;
-import java.time.*;
-import java.util.*;
-import java.util.concurrent.*;
-import java.util.concurrent.atomic.*;
+import java.time.DayOfWeek;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.Month;
+import java.time.MonthDay;
+import java.time.OffsetDateTime;
+import java.time.OffsetTime;
+import java.time.Period;
+import java.time.Year;
+import java.time.YearMonth;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.temporal.ChronoUnit;
+import java.util.AbstractMap;
+import java.util.AbstractSet;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Calendar;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Currency;
+import java.util.Date;
+import java.util.Deque;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.GregorianCalendar;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Properties;
+import java.util.Queue;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TimeZone;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import tools.jackson.core.type.TypeReference;
@@ -59,7 +112,13 @@ final class GoldenJdkValues {
 
     private void scalars() {
         golden.of(String.class)
-                .values("", "a\"\\/\b\f\n\r\t\0\u001f\u007f", "\u00e9\u20ac\u2028\uffff", "\ud83d\ude00", "\ud83d", "\ude00x")
+                .values(
+                        "",
+                        "a\"\\/\b\f\n\r\t\0\u001f\u007f",
+                        "\u00e9\u20ac\u2028\uffff",
+                        "\ud83d\ude00",
+                        "\ud83d",
+                        "\ude00x")
                 .values("x".repeat(3_999) + "\ud83d\ude00".repeat(3_000))
                 .stored("'\ud83d\ude00'", "null", "1", "1.50", "true", "[]", "'a' 'b'", "");
         golden.of(Character.class).values('a', '\0', '\u00e9', '\ud83d').stored("65", "''");
@@ -107,37 +166,57 @@ final class GoldenJdkValues {
                 .stored("{}");
         golden.of(new TypeReference<Optional<Long>>() {}).values(Optional.of(1L), Optional.empty());
         golden.of(OptionalDouble.class).values(OptionalDouble.of(Double.NaN));
-        golden.of(Bytes.class).values(Bytes.EMPTY, Bytes.utf8("??>>~~".repeat(12))).stored("[1,2]", "'YQ'", "null");
+        golden.of(Bytes.class)
+                .values(Bytes.EMPTY, Bytes.utf8("??>>~~".repeat(12)))
+                .stored("[1,2]", "'YQ'", "null");
     }
 
     private void times() {
         golden.of(Instant.class)
                 .values(Instant.EPOCH, INSTANT, Instant.ofEpochSecond(-1, 1), Instant.MIN, Instant.MAX)
                 .stored("1.5", "1", "'2024-02-29T13:04:05+01:00'", "'2024-02-29T13:04:05+0000'");
-        golden.of(Duration.class).values(Duration.ZERO, Duration.ofNanos(-1), Duration.ofDays(400)).stored("1.5", "-1.5");
+        golden.of(Duration.class)
+                .values(Duration.ZERO, Duration.ofNanos(-1), Duration.ofDays(400))
+                .stored("1.5", "-1.5");
         golden.of(Period.class).values(Period.ZERO, Period.of(1, -2, 3));
         golden.of(LocalDate.class)
                 .values(PARIS.toLocalDate(), LocalDate.MIN, LocalDate.MAX, LocalDate.of(1, 1, 1))
                 .stored("[2024,2,29]", "'2024-02-29T00:00:00'", "'2024-02-29T00:00:00Z'");
-        golden.of(LocalTime.class).values(LocalTime.NOON, LocalTime.MAX, PARIS.toLocalTime()).stored("'10:00'");
+        golden.of(LocalTime.class)
+                .values(LocalTime.NOON, LocalTime.MAX, PARIS.toLocalTime())
+                .stored("'10:00'");
         golden.of(LocalDateTime.class)
                 .values(PARIS.toLocalDateTime(), LocalDateTime.MIN, LocalDateTime.MAX)
                 .stored("'2024-02-29T13:04:05Z'", "'2024-02-29'");
-        golden.of(OffsetTime.class).values(OffsetTime.MIN, PARIS.toOffsetDateTime().toOffsetTime(), LocalTime.NOON.atOffset(ZoneOffset.UTC));
+        golden.of(OffsetTime.class)
+                .values(
+                        OffsetTime.MIN,
+                        PARIS.toOffsetDateTime().toOffsetTime(),
+                        LocalTime.NOON.atOffset(ZoneOffset.UTC));
         golden.of(OffsetDateTime.class)
-                .values(PARIS.toOffsetDateTime(), Instant.EPOCH.atOffset(ZoneOffset.UTC), OffsetDateTime.MIN, OffsetDateTime.MAX);
+                .values(
+                        PARIS.toOffsetDateTime(),
+                        Instant.EPOCH.atOffset(ZoneOffset.UTC),
+                        OffsetDateTime.MIN,
+                        OffsetDateTime.MAX);
         golden.of(ZonedDateTime.class)
-                .values(PARIS, INSTANT.atZone(ZoneOffset.UTC), INSTANT.atZone(ZoneId.of("UTC")), INSTANT.atZone(ZoneOffset.ofHours(-3)))
+                .values(
+                        PARIS,
+                        INSTANT.atZone(ZoneOffset.UTC),
+                        INSTANT.atZone(ZoneId.of("UTC")),
+                        INSTANT.atZone(ZoneOffset.ofHours(-3)))
                 .values(ZonedDateTime.parse("2024-10-27T02:30+01:00[Europe/Paris]"))
                 .stored("1");
-        golden.of(Year.class).values(Year.of(2024), Year.of(5), Year.of(-5), Year.of(12_345)).stored("2024", "'2024'");
+        golden.of(Year.class)
+                .values(Year.of(2024), Year.of(5), Year.of(-5), Year.of(12_345))
+                .stored("2024", "'2024'");
         golden.of(YearMonth.class).values(YearMonth.of(2024, 2), YearMonth.of(5, 1), YearMonth.of(12_345, 12));
         golden.of(MonthDay.class).values(MonthDay.of(2, 29));
         golden.of(Month.class).values(Month.JANUARY, Month.DECEMBER).stored("0", "1", "11", "12", "'1'", "'may'", "''");
         golden.of(DayOfWeek.class).values(DayOfWeek.MONDAY).stored("1");
         golden.of(ZoneId.class).values(PARIS.getZone(), ZoneOffset.UTC, ZoneId.of("UTC+01:00"));
         golden.of(ZoneOffset.class).values(ZoneOffset.UTC, ZoneOffset.ofTotalSeconds(-3_601));
-        golden.of(java.time.temporal.ChronoUnit.class).values(java.time.temporal.ChronoUnit.HALF_DAYS);
+        golden.of(ChronoUnit.class).values(ChronoUnit.HALF_DAYS);
     }
 
     private void dates() {
@@ -145,7 +224,8 @@ final class GoldenJdkValues {
                 .values(new Date(0), Date.from(INSTANT), new Date(-70_000_000_000_000L), new Date(300_000_000_000_000L))
                 .values(Timestamp.from(INSTANT), new java.sql.Date(0), new Time(0))
                 .stored("5", "'2024-02-29'", "'2024-02-29T13:04:05Z'", "'2024-02-29T13:04:05.120+0100'");
-        golden.of(Calendar.class).values(GregorianCalendar.from(PARIS), GregorianCalendar.from(INSTANT.atZone(ZoneOffset.UTC)));
+        golden.of(Calendar.class)
+                .values(GregorianCalendar.from(PARIS), GregorianCalendar.from(INSTANT.atZone(ZoneOffset.UTC)));
         golden.of(Timestamp.class).values(Timestamp.from(INSTANT), Timestamp.from(INSTANT.plusNanos(1)));
         golden.of(java.sql.Date.class)
                 .values(java.sql.Date.valueOf("2024-02-29"), new java.sql.Date(INSTANT.toEpochMilli()))
@@ -159,7 +239,15 @@ final class GoldenJdkValues {
         golden.of(URI.class).values(URI.create("https://example.com/a%20b?c#d"), URI.create(""));
         golden.of(Locale.class)
                 .values(Locale.ROOT, Locale.ENGLISH, Locale.UK)
-                .values(Stream.of("sr-Latn-RS", "zh-Hant", "de-DE-1996", "th-TH-u-nu-thai", "und-US", "en-x-own", "de-Latn-DE-1996-u-co-phonebk", "ja-JP-u-ca-japanese-x-lvariant-JP")
+                .values(Stream.of(
+                                "sr-Latn-RS",
+                                "zh-Hant",
+                                "de-DE-1996",
+                                "th-TH-u-nu-thai",
+                                "und-US",
+                                "en-x-own",
+                                "de-Latn-DE-1996-u-co-phonebk",
+                                "ja-JP-u-ca-japanese-x-lvariant-JP")
                         .map(Locale::forLanguageTag)
                         .toArray(Locale[]::new))
                 .stored("'en-GB'", "'en_GB'", "'sr-Latn-RS'");
@@ -170,7 +258,10 @@ final class GoldenJdkValues {
         golden.of(File.class).values(new File("/var/a b"));
         golden.of(InetAddress.class).stored("'127.0.0.1'", "'::1'");
         golden.of(InetSocketAddress.class).values(InetSocketAddress.createUnresolved("127.0.0.1", 80));
-        golden.of(ByteBuffer.class).values(ByteBuffer.wrap(new byte[] {1, 2, 3}), ByteBuffer.wrap(new byte[] {1, 2, 3}).position(1));
+        golden.of(ByteBuffer.class)
+                .values(
+                        ByteBuffer.wrap(new byte[] {1, 2, 3}),
+                        ByteBuffer.wrap(new byte[] {1, 2, 3}).position(1));
         golden.of(StringBuilder.class).values(new StringBuilder("a"));
         golden.of(CharSequence.class).values("a", new StringBuilder("a"));
         golden.of(AtomicLong.class).values(new AtomicLong(1));
@@ -191,31 +282,43 @@ final class GoldenJdkValues {
         golden.of(double[].class).values(new double[] {Double.parseDouble("2e23"), Double.NaN});
         golden.of(float[].class).values(new float[] {0.1f});
         golden.of(String[][].class).values(new String[][] {{"b", null}, null, {}});
-        golden.of(new TypeReference<List<Optional<String>>>() {}).values(Arrays.asList(Optional.of("a"), Optional.empty(), null));
+        golden.of(new TypeReference<List<Optional<String>>>() {})
+                .values(Arrays.asList(Optional.of("a"), Optional.empty(), null));
         golden.of(new TypeReference<Set<String>>() {})
-                .values(Set.of("b", "a", "B", "", "\ud83d\ude00", "\uffff", "\u00e9", "a b", "a\n", "a/"), new HashSet<>(Arrays.asList("a", null)))
+                .values(
+                        Set.of("b", "a", "B", "", "\ud83d\ude00", "\uffff", "\u00e9", "a b", "a\n", "a/"),
+                        new HashSet<>(Arrays.asList("a", null)))
                 .stored("['b','a','b']");
         golden.of(new TypeReference<Set<Long>>() {}).values(Set.of(10L, 9L, -1L), Set.of());
-        golden.of(new TypeReference<Set<Set<Month>>>() {}).values(Set.of(Set.of(Month.MAY, Month.APRIL, Month.MARCH), Set.of()));
+        golden.of(new TypeReference<Set<Set<Month>>>() {})
+                .values(Set.of(Set.of(Month.MAY, Month.APRIL, Month.MARCH), Set.of()));
         golden.of(new TypeReference<HashSet<String>>() {}).values(new HashSet<>(List.of("q", "b", "a", "zz", "Q")));
         golden.of(new TypeReference<HashSet<DayOfWeek>>() {}).values(new HashSet<>(List.of(DayOfWeek.values())));
         golden.of(new TypeReference<SortedSet<Long>>() {}).values(new TreeSet<>(Set.of(10L, 9L)));
         golden.of(new TypeReference<EnumSet<DayOfWeek>>() {}).values(EnumSet.of(DayOfWeek.MONDAY, DayOfWeek.FRIDAY));
         golden.of(new TypeReference<Set<DayOfWeek>>() {}).values(EnumSet.of(DayOfWeek.MONDAY, DayOfWeek.FRIDAY));
         golden.of(new TypeReference<Box<Set<Long>>>() {}).values(new Box<>(new TreeSet<>(Set.of(10L, 9L))));
-        golden.of(new TypeReference<Box<Collection<Long>>>() {}).values(new Box<>(Set.of(10L, 9L)), new Box<>(List.of(9L, 10L)));
-        golden.of(new TypeReference<Box<Iterable<Long>>>() {}).values(new Box<>(Set.of(10L, 9L)), new Box<>(List.of(9L, 10L)));
+        golden.of(new TypeReference<Box<Collection<Long>>>() {})
+                .values(new Box<>(Set.of(10L, 9L)), new Box<>(List.of(9L, 10L)));
+        golden.of(new TypeReference<Box<Iterable<Long>>>() {})
+                .values(new Box<>(Set.of(10L, 9L)), new Box<>(List.of(9L, 10L)));
         golden.of(new TypeReference<Deque<Long>>() {}).values(new ArrayDeque<>(List.of(2L, 1L)));
         golden.of(new TypeReference<Queue<Long>>() {}).values(new LinkedList<>(List.of(2L, 1L)));
         golden.of(new TypeReference<AbstractSet<Long>>() {}).stored("[20,1]");
         golden.of(new TypeReference<AbstractMap<String, Long>>() {}).stored("{'b':1,'a':2}");
         golden.of(new TypeReference<HashMap<String, Long>>() {}).stored("{'q':1,'b':2,'a':null}");
-        golden.of(new TypeReference<ConcurrentMap<String, Long>>() {}).values(new ConcurrentHashMap<>(Map.of("q", 1L, "b", 2L)));
+        golden.of(new TypeReference<ConcurrentMap<String, Long>>() {})
+                .values(new ConcurrentHashMap<>(Map.of("q", 1L, "b", 2L)));
         golden.of(new TypeReference<NavigableMap<Long, Long>>() {}).values(new TreeMap<>(Map.of(10L, 1L, 9L, 2L)));
-        golden.of(new TypeReference<EnumMap<Month, Long>>() {}).values(new EnumMap<>(Map.of(Month.MAY, 1L, Month.AUGUST, 2L)));
+        golden.of(new TypeReference<EnumMap<Month, Long>>() {})
+                .values(new EnumMap<>(Map.of(Month.MAY, 1L, Month.AUGUST, 2L)));
         golden.of(new TypeReference<Map<String, Optional<Long>>>() {})
-                .values(Map.of("a", Optional.empty()), Collections.singletonMap("a", null), Collections.singletonMap(null, Optional.of(1L)));
-        golden.of(new TypeReference<Box<Map<String, Long>>>() {}).values(new Box<>(Collections.singletonMap("a", null)));
+                .values(
+                        Map.of("a", Optional.empty()),
+                        Collections.singletonMap("a", null),
+                        Collections.singletonMap(null, Optional.of(1L)));
+        golden.of(new TypeReference<Box<Map<String, Long>>>() {})
+                .values(new Box<>(Collections.singletonMap("a", null)));
         golden.of(new TypeReference<Box<Map.Entry<String, Long>>>() {})
                 .values(new Box<>(Map.entry("a", 1L)), new Box<>(new AbstractMap.SimpleEntry<>("a", null)));
         golden.of(Properties.class).stored("{'a':'b'}");
@@ -229,7 +332,7 @@ final class GoldenJdkValues {
         }
         golden.of("keys of " + type.getSimpleName(), Json.codec(new TypeReference<Map<K, Integer>>() {
                     @Override
-                    public java.lang.reflect.Type getType() {
+                    public Type getType() {
                         return ValueGenerator.mapOf(type, Integer.class);
                     }
                 }))
@@ -252,7 +355,7 @@ final class GoldenJdkValues {
         keys(UUID.class, new UUID(1, 2), new UUID(-1, 2));
         keys(URI.class, URI.create("urn:b"), URI.create("urn:a"));
         keys(Month.class, Month.MAY, Month.AUGUST);
-        keys(java.time.temporal.ChronoUnit.class, java.time.temporal.ChronoUnit.DAYS);
+        keys(ChronoUnit.class, ChronoUnit.DAYS);
         keys(Instant.class, INSTANT, Instant.EPOCH);
         keys(Duration.class, Duration.ofDays(1), Duration.ZERO);
         keys(Period.class, Period.ofDays(1));
@@ -278,26 +381,72 @@ final class GoldenJdkValues {
     }
 
     private void undeclaredTypes() {
-        ObjectNode tree = JsonNodeFactory.instance.objectNode().put("z", 1).put("a", 2L).putNull("n");
-        tree.putArray("list").add(0.1f).add(0.5).add(new byte[] {1}).add("\ud83d\ude00").addObject();
+        ObjectNode tree =
+                JsonNodeFactory.instance.objectNode().put("z", 1).put("a", 2L).putNull("n");
+        tree.putArray("list")
+                .add(0.1f)
+                .add(0.5)
+                .add(new byte[] {1})
+                .add("\ud83d\ude00")
+                .addObject();
         GoldenRecorder.Cases<Box<Object>> objects = golden.of(new TypeReference<Box<Object>>() {});
         Stream.of(
-                        1, 1L, Long.MAX_VALUE, (byte) 1, 0.1f, 0.1, Double.NaN, 'c', true, BigInteger.TEN.pow(20),
-                        new BigDecimal("19.99"), new BigDecimal("19.90"), new BigDecimal("1E+3"), new UUID(1, 2), INSTANT,
-                        PARIS, Month.MAY, Year.of(2024), Date.from(INSTANT), new java.sql.Date(0), Locale.UK,
-                        Bytes.utf8("a"), Optional.of(1), Optional.empty(), OptionalInt.of(1), List.of(1, "a"), Set.of(2, 10, "a"),
-                        Map.of("b", 1, "a", List.of()), Map.entry("a", 1), new Box<>(1), new Object(), new int[] {1}, tree)
+                        1,
+                        1L,
+                        Long.MAX_VALUE,
+                        (byte) 1,
+                        0.1f,
+                        0.1,
+                        Double.NaN,
+                        'c',
+                        true,
+                        BigInteger.TEN.pow(20),
+                        new BigDecimal("19.99"),
+                        new BigDecimal("19.90"),
+                        new BigDecimal("1E+3"),
+                        new UUID(1, 2),
+                        INSTANT,
+                        PARIS,
+                        Month.MAY,
+                        Year.of(2024),
+                        Date.from(INSTANT),
+                        new java.sql.Date(0),
+                        Locale.UK,
+                        Bytes.utf8("a"),
+                        Optional.of(1),
+                        Optional.empty(),
+                        OptionalInt.of(1),
+                        List.of(1, "a"),
+                        Set.of(2, 10, "a"),
+                        Map.of("b", 1, "a", List.of()),
+                        Map.entry("a", 1),
+                        new Box<>(1),
+                        new Object(),
+                        new int[] {1},
+                        tree)
                 .forEach(value -> objects.values(new Box<>(value)));
         objects.stored("{'content':{'b':1,'a':2,'b':3}}", "{'content':[1e400,-0,-0.0,2147483648]}");
         golden.of(Number.class).values(1, 1L, 0.5, 0.1f, new BigDecimal("0.10"), BigInteger.TEN.pow(20));
         golden.of(Serializable.class).values("a", 1L);
         golden.of(JsonNode.class)
                 .values(tree, JsonNodeFactory.instance.nullNode(), JsonNodeFactory.instance.missingNode())
-                .values(JsonNodeFactory.instance.objectNode().put("a", new BigDecimal("19.90")).put("b", new BigDecimal("100")))
-                .values(JsonNodeFactory.instance.objectNode().put("a", new BigDecimal("19.5")).putPOJO("b", Month.MAY))
-                .stored("[1,2147483648,9223372036854775808,1.10,1e2,1e400,-0.0,12345678901234567.89]", "{'b':1,'a':2,'b':3}");
-        golden.of(new TypeReference<Box<ObjectNode>>() {}).values(new Box<>(tree)).stored("{}", "{'content':null}");
-        golden.of(new TypeReference<Box<JsonNode>>() {}).values(new Box<>(JsonNodeFactory.instance.nullNode())).stored("{}");
+                .values(JsonNodeFactory.instance
+                        .objectNode()
+                        .put("a", new BigDecimal("19.90"))
+                        .put("b", new BigDecimal("100")))
+                .values(JsonNodeFactory.instance
+                        .objectNode()
+                        .put("a", new BigDecimal("19.5"))
+                        .putPOJO("b", Month.MAY))
+                .stored(
+                        "[1,2147483648,9223372036854775808,1.10,1e2,1e400,-0.0,12345678901234567.89]",
+                        "{'b':1,'a':2,'b':3}");
+        golden.of(new TypeReference<Box<ObjectNode>>() {})
+                .values(new Box<>(tree))
+                .stored("{}", "{'content':null}");
+        golden.of(new TypeReference<Box<JsonNode>>() {})
+                .values(new Box<>(JsonNodeFactory.instance.nullNode()))
+                .stored("{}");
     }
 
     private void limits() {
@@ -310,6 +459,7 @@ final class GoldenJdkValues {
             golden.of(BigInteger.class).values(new BigInteger("1".repeat(depth)));
             golden.of(BigDecimal.class).values(new BigDecimal("0." + "1".repeat(depth - 1)));
         }
-        golden.of(new TypeReference<Map<String, Long>>() {}).values(Map.of("k".repeat(50_000), 1L), Map.of("k".repeat(50_001), 1L));
+        golden.of(new TypeReference<Map<String, Long>>() {})
+                .values(Map.of("k".repeat(50_000), 1L), Map.of("k".repeat(50_001), 1L));
     }
 }

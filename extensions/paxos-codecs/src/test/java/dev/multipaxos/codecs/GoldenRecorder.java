@@ -153,8 +153,8 @@ final class GoldenRecorder {
         } else if (value instanceof ByteBuffer buffer) {
             return HexFormat.of().formatHex(buffer.array());
         } else if (value instanceof Throwable failure) {
-            return failure.getMessage() + ", " + describe(failure.getCause()) + ", "
-                    + describe(failure.getSuppressed()) + ", " + fields(failure);
+            return failure.getMessage() + ", " + describe(failure.getCause()) + ", " + describe(failure.getSuppressed())
+                    + ", " + fields(failure);
         }
         return ClassFields.isFromJdk(value.getClass()) ? value.toString() : fields(value);
     }

@@ -43,7 +43,8 @@ class Jackson2CheckTest {
     @JsonNaming(SnakeCaseStrategy.class)
     record Snake(int userId) {}
 
-    record Quoted(@JsonSerialize(using = ToStringSerializer.class) long id) {}
+    record Quoted(
+            @JsonSerialize(using = ToStringSerializer.class) long id) {}
 
     sealed interface Command {}
 
@@ -93,12 +94,13 @@ class Jackson2CheckTest {
     @tools.jackson.databind.annotation.JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
     record Both(
             @JsonSerialize(using = ToStringSerializer.class)
-                    @tools.jackson.databind.annotation.JsonSerialize(
-                            using = tools.jackson.databind.ser.std.ToStringSerializer.class)
-                    long userId) {}
+            @tools.jackson.databind.annotation.JsonSerialize(
+                    using = tools.jackson.databind.ser.std.ToStringSerializer.class)
+            long userId) {}
 
     abstract static class QuotedMixIn {
-        @tools.jackson.databind.annotation.JsonSerialize(using = tools.jackson.databind.ser.std.ToStringSerializer.class)
+        @tools.jackson.databind.annotation.JsonSerialize(
+                using = tools.jackson.databind.ser.std.ToStringSerializer.class)
         long id;
     }
 
@@ -120,8 +122,15 @@ class Jackson2CheckTest {
     @ParameterizedTest
     @ValueSource(
             classes = {
-                Snake.class, Quoted.class, Command.class, Open.class, Child.class, Getter.class, Parameter.class,
-                Bundled.class, HalfPorted.class
+                Snake.class,
+                Quoted.class,
+                Command.class,
+                Open.class,
+                Child.class,
+                Getter.class,
+                Parameter.class,
+                Bundled.class,
+                HalfPorted.class
             })
     void anAnnotationOfJackson2IsRejectedWhenTheCodecIsCreated(Class<?> type) {
         assertThatIllegalArgumentException()
@@ -182,7 +191,9 @@ class Jackson2CheckTest {
         try (URLClassLoader loader = new URLClassLoader(new URL[] {tests}, withoutJackson2)) {
             Class<?> snake = loader.loadClass(Snake.class.getName());
             assertThat(snake.getAnnotations()).isEmpty();
-            assertThatIllegalArgumentException().isThrownBy(() -> Json.codec(snake)).withMessageContaining("@JsonNaming");
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> Json.codec(snake))
+                    .withMessageContaining("@JsonNaming");
             assertThat(Json.codec(loader.loadClass(Both.class.getName()))).isNotNull();
         }
     }
@@ -200,7 +211,8 @@ class Jackson2CheckTest {
 
     @Test
     void fieldsThatAreNotStoredAreNotChecked() {
-        assertThat(Json.codec(Unstored.class).encodeExactly(new Unstored()).toUtf8()).isEqualTo("{\"count\":0}");
+        assertThat(Json.codec(Unstored.class).encodeExactly(new Unstored()).toUtf8())
+                .isEqualTo("{\"count\":0}");
     }
 
     @Test
@@ -213,7 +225,9 @@ class Jackson2CheckTest {
                         return new Snake(1);
                     }
                 });
-        assertThat(Json.codec(Snake.class, mapper -> mapper.addModule(module)).encodeExactly(new Snake(1)).toUtf8())
+        assertThat(Json.codec(Snake.class, mapper -> mapper.addModule(module))
+                        .encodeExactly(new Snake(1))
+                        .toUtf8())
                 .isEqualTo("\"Snake[userId=1]\"");
     }
 }

@@ -1,8 +1,6 @@
 package dev.multipaxos.codecs;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import tools.jackson.databind.JavaType;
-import tools.jackson.databind.type.TypeFactory;
 import dev.multipaxos.bytes.Bytes;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -36,6 +34,8 @@ import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.type.TypeFactory;
 
 /** Generates nested types and their values from a seed. */
 @SuppressWarnings({"NullAway", "JavaUtilDate"}) // Applications put both nulls and dates into commands.
