@@ -31,6 +31,7 @@ import tools.jackson.databind.ser.std.StdScalarSerializer;
  * Stores the ordinal of an enum that has a numeric format. Jackson 3 would use the name from {@code @JsonProperty}
  * instead, and so decode a stored ordinal as another constant.
  */
+@SuppressWarnings("EnumOrdinal") // The application has asked for ordinals.
 final class EnumOrdinalsModule extends SimpleModule {
     private static final long serialVersionUID = 1;
 

@@ -23,6 +23,7 @@ import tools.jackson.databind.introspect.BeanPropertyDefinition;
 import tools.jackson.databind.introspect.ClassIntrospector;
 import tools.jackson.databind.jsontype.NamedType;
 import tools.jackson.databind.ser.ValueSerializerModifier;
+import tools.jackson.databind.ser.std.ToStringSerializer;
 import tools.jackson.databind.type.CollectionType;
 import tools.jackson.databind.type.MapType;
 
@@ -132,7 +133,9 @@ final class Jackson2Check {
 
     private static boolean isOwn(Object handler) {
         Class<?> type = handler.getClass();
-        return !type.getName().startsWith("tools.jackson.databind.") && type.getNestHost() != EnumOrdinalsModule.class;
+        return type == ToStringSerializer.class
+                || (!type.getName().startsWith("tools.jackson.databind.")
+                        && type.getNestHost() != EnumOrdinalsModule.class);
     }
 
     private static <H> H check(Supplier<ObjectMapper> mapper, BeanDescription.Supplier bean, H handler) {

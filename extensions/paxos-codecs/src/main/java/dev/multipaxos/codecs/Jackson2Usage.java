@@ -81,10 +81,11 @@ final class Jackson2Usage {
     }
 
     private static List<Annotated> elements(MapperConfig<?> config, AnnotatedClass type) {
-        List<AnnotatedMember> members = new ArrayList<>(type.getConstructors());
-        members.addAll(type.getFactoryMethods());
+        List<AnnotatedMember> members = new ArrayList<>();
         type.fields().forEach(members::add);
         type.memberMethods().forEach(members::add);
+        members.addAll(type.getConstructors());
+        members.addAll(type.getFactoryMethods());
         members.removeIf(member -> config.getAnnotationIntrospector().hasIgnoreMarker(config, member));
         List<Annotated> elements = new ArrayList<>(List.of(type));
         for (AnnotatedMember member : members) {

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
@@ -168,6 +169,7 @@ class Jackson2CheckTest {
         interface Extensible {}
 
         @JsonNaming(SnakeCaseStrategy.class)
+        @JsonTypeName("Extension")
         record Extension(int a) implements Extensible {}
 
         assertThatIllegalArgumentException()
@@ -218,7 +220,7 @@ class Jackson2CheckTest {
     @Test
     void aTypeThatTheApplicationWritesAndReadsItselfIsAccepted() {
         SimpleModule module = new SimpleModule()
-                .addSerializer(Snake.class, new tools.jackson.databind.ser.std.ToStringSerializer(Snake.class) {})
+                .addSerializer(Snake.class, new tools.jackson.databind.ser.std.ToStringSerializer(Snake.class))
                 .addDeserializer(Snake.class, new ValueDeserializer<>() {
                     @Override
                     public Snake deserialize(JsonParser in, DeserializationContext context) {
