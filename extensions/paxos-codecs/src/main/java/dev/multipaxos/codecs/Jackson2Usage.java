@@ -55,7 +55,7 @@ final class Jackson2Usage {
         for (Annotated element : elements) {
             for (String name : names(element, OLD).toList()) {
                 if (!hasNew(hasMixIn ? elements : List.of(element), name)) {
-                    return problem(type.getName() + (element == annotated ? "" : place(element)), name);
+                    return problem(type.getName() + (element instanceof AnnotatedClass ? "" : place(element)), name);
                 }
             }
         }

@@ -76,10 +76,11 @@ final class StoredFormat {
                 .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                 .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT);
         customizer.accept(builder);
-        AtomicReference<JsonMapper> mapper = new AtomicReference<>();
-        mapper.set(builder.addModule(new FinalModule(() -> Objects.requireNonNull(mapper.get())))
-                .build());
-        return mapper.get();
+        AtomicReference<JsonMapper> built = new AtomicReference<>();
+        builder.addModule(new FinalModule(() -> Objects.requireNonNull(built.get())));
+        JsonMapper mapper = builder.build();
+        built.set(mapper);
+        return mapper;
     }
 
     /** {@return a mapper with the same limits, but without the codec's and the application's settings} */

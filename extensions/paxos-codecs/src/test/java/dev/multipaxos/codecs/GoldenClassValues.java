@@ -57,8 +57,8 @@ import tools.jackson.databind.ser.std.ToStringSerializer;
 import tools.jackson.databind.util.StdConverter;
 
 /** The cases of {@link GoldenValuesTest} for an application's own types, which are compiled with parameter names. */
-// The commands contain nulls and dates, and Jackson uses their private members.
-@SuppressWarnings({"NullAway", "JavaUtilDate", "UnusedVariable", "UnusedMethod", "NullOptional"})
+// The cases include the questionable things that applications do, and Jackson uses their private members.
+@SuppressWarnings({"NullAway", "JavaUtilDate", "UnusedVariable", "UnusedMethod", "NullOptional", "InconsistentCapitalization", "EnumOrdinal", "ArrayRecordComponent"})
 final class GoldenClassValues {
     private GoldenClassValues() {}
 

@@ -31,7 +31,7 @@ import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.JsonNode;
 
 /** Describes what JSON codecs do with values, in ASCII lines that do not depend on the JDK. */
-@SuppressWarnings("JavaUtilDate") // Applications put dates into commands.
+@SuppressWarnings({"JavaUtilDate", "ByteBufferBackingArray"}) // Jackson decodes dates, and wraps whole arrays.
 final class GoldenRecorder {
     private static final int TEXT_CHARS_MAX = 700;
 
