@@ -58,7 +58,16 @@ import tools.jackson.databind.util.StdConverter;
 
 /** The cases of {@link GoldenValuesTest} for an application's own types, which are compiled with parameter names. */
 // The cases include the questionable things that applications do, and Jackson uses their private members.
-@SuppressWarnings({"NullAway", "JavaUtilDate", "UnusedVariable", "UnusedMethod", "NullOptional", "InconsistentCapitalization", "EnumOrdinal", "ArrayRecordComponent"})
+@SuppressWarnings({
+    "NullAway",
+    "JavaUtilDate",
+    "UnusedVariable",
+    "UnusedMethod",
+    "NullOptional",
+    "InconsistentCapitalization",
+    "EnumOrdinal",
+    "ArrayRecordComponent"
+})
 final class GoldenClassValues {
     private GoldenClassValues() {}
 

@@ -79,7 +79,8 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /** The cases of {@link GoldenValuesTest} for the types of the JDK and of Jackson. */
-@SuppressWarnings({"NullAway", "JavaUtilDate", "JdkObsolete", "NullOptional", "UnnecessaryStringBuilder"}) // Applications use all of these.
+@SuppressWarnings({"NullAway", "JavaUtilDate", "JdkObsolete", "NullOptional", "UnnecessaryStringBuilder"
+}) // Applications use all of these.
 final class GoldenJdkValues {
     private static final Instant INSTANT = Instant.parse("2024-02-29T13:04:05.120Z");
     private static final ZonedDateTime PARIS = INSTANT.atZone(ZoneId.of("Europe/Paris"));
