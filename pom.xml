@@ -113,10 +113,12 @@
     <netty.oldest.version>4.1.85.Final</netty.oldest.version>
     <slf4j.oldest.version>1.7.36</slf4j.oldest.version>
     <logback.oldest.version>1.2.13</logback.oldest.version>
-    <jackson.oldest.version>2.14.1</jackson.oldest.version>
+    <jackson.oldest.version>3.1.4</jackson.oldest.version>
 
     <!-- Examples and tools -->
     <jackson.version>3.3.1</jackson.version>
+    <!-- Only tests use Jackson 2: for the jars of earlier versions, and for commands that were written for them. -->
+    <jackson2.version>2.23.1</jackson2.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <picocli.version>4.7.7</picocli.version>
 

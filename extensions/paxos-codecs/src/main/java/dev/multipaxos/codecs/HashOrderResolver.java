@@ -1,16 +1,17 @@
 package dev.multipaxos.codecs;
 
-import com.fasterxml.jackson.databind.AbstractTypeResolver;
-import com.fasterxml.jackson.databind.DeserializationConfig;
-import com.fasterxml.jackson.databind.JavaType;
 import java.lang.reflect.Modifier;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.AbstractTypeResolver;
+import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.JavaType;
 
 /**
  * Decodes a {@code HashSet} or {@code HashMap} as its linked subclass if its order would depend on identity hash codes,
@@ -23,10 +24,14 @@ final class HashOrderResolver extends AbstractTypeResolver {
     public @Nullable JavaType findTypeMapping(DeserializationConfig config, JavaType type) {
         if (type.hasRawClass(HashSet.class)
                 && hasIdentityHash(type.getContentType().getRawClass(), new HashSet<>())) {
-            return config.constructSpecializedType(type, LinkedHashSet.class);
+            return config.getTypeFactory().constructSpecializedType(type, LinkedHashSet.class);
         }
         if (type.hasRawClass(HashMap.class) && hasIdentityHash(type.getKeyType().getRawClass(), new HashSet<>())) {
-            return config.constructSpecializedType(type, LinkedHashMap.class);
+            return config.getTypeFactory().constructSpecializedType(type, LinkedHashMap.class);
+        }
+        if (type.hasRawClass(Map.class) && type.getKeyType().isEnumType()) {
+            // Jackson would create an EnumMap, which has another order after an insertion.
+            return config.getTypeFactory().constructSpecializedType(type, LinkedHashMap.class);
         }
         return null;
     }

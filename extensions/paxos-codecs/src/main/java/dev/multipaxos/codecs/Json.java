@@ -1,31 +1,18 @@
 package dev.multipaxos.codecs;
 
-import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
-import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.PropertyAccessor;
-import com.fasterxml.jackson.core.StreamWriteFeature;
-import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.MapperFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializationFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.module.SimpleAbstractTypeResolver;
-import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
-import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import dev.multipaxos.Codec;
 import dev.multipaxos.bytes.Bytes;
 import java.lang.reflect.Type;
-import java.util.LinkedHashSet;
-import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullUnmarked;
+import tools.jackson.core.type.TypeReference;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Creates thread-safe JSON codecs. Records and sealed interfaces need no annotations. Fields, map keys and set elements
- * are sorted, so every member writes the same bytes. A codec throws {@link IllegalArgumentException} on invalid input,
- * which includes unknown fields: a member that ignored a part of a command would diverge from the others.
+ * Creates thread-safe JSON codecs with Jackson 3. Records and sealed interfaces need no annotations. Fields, map keys
+ * and set elements are sorted, so every member writes the same bytes. A codec throws {@link IllegalArgumentException}
+ * on invalid input, which includes unknown fields: a member that ignored a part of a command would diverge from the
+ * others.
  *
  * <p>A command or query is refused with {@link dev.multipaxos.PaxosException.NotExecuted} if decoding would lose or
  * change its content. In a field of type {@code Object}, a value may arrive in another class: a {@code UUID} as a
@@ -43,7 +30,21 @@ import org.jspecify.annotations.NullUnmarked;
  *       Comparable}, and needs a Jackson key serializer and deserializer.
  *   <li>Times are ISO 8601 strings, {@link Bytes} are Base64 strings, and a null result is {@code null}.
  *   <li>Null fields are not written. A command also omits its empty {@code Optional} fields.
+ *   <li>The format does not follow the defaults of Jackson 3. For example, an enum is written by its name, a missing
+ *       primitive is zero, and the names of a constructor's parameters are ignored. A customizer that changes such a
+ *       setting changes the meaning of stored commands.
  * </ul>
+ *
+ * <h2>Jackson 2</h2>
+ *
+ * <p>The annotations in {@code com.fasterxml.jackson.annotation} belong to both versions of Jackson. Jackson 3 would
+ * ignore those in {@code com.fasterxml.jackson.databind.annotation}, and does not know the {@code JsonNode} of Jackson
+ * 2. The methods of this class throw {@link IllegalArgumentException} if the type, or the declared type of one of its
+ * parts, depends on them. Any other such class is rejected when a value first contains it. A class is accepted if it
+ * also has each annotation of Jackson 3, directly or through a mix-in, or if it has a serializer and a deserializer.
+ *
+ * <p>The methods throw {@link IllegalStateException} if jackson-databind is older than 3.1.4, or jackson-annotations is
+ * older than 2.21.
  *
  * <h2>Refused values</h2>
  *
@@ -78,8 +79,10 @@ import org.jspecify.annotations.NullUnmarked;
  *       each member</td> <td>Declare a {@code Map}</td></tr>
  *   <tr><td>a map with {@code Bytes} or records as keys</td> <td>an error</td> <td>Use string keys, or a list of
  *       records</td></tr>
- *   <tr><td>a number of more than 1,000 digits, or more than 1,000 levels of nesting</td> <td>an error in Jackson 2.15
- *       and later</td> <td>Use a string, or a flat structure</td></tr>
+ *   <tr><td>a number of more than 1,000 digits, or more than 1,000 levels of nesting</td> <td>an error</td> <td>Use a
+ *       string, or a flat structure</td></tr>
+ *   <tr><td>a string of more than 20 million characters, or a map key of more than 50,000 bytes</td> <td>an error</td>
+ *       <td>Split the value</td></tr>
  * </table>
  *
  * <p>What the table says about enums also applies to arrays, and to other objects that have no {@code hashCode} of
@@ -128,46 +131,9 @@ public final class Json {
     }
 
     private static <T> Codec<T> create(Type type, Consumer<JsonMapper.Builder> customizer) {
-        JsonMapper.Builder builder = JsonMapper.builder()
-                .annotationIntrospector(new SealedTypeIntrospector())
-                .addModules(new Jdk8Module(), new JavaTimeModule())
-                .addMixIn(Bytes.class, BytesMixIn.class)
-                .visibility(PropertyAccessor.GETTER, Visibility.NONE)
-                .visibility(PropertyAccessor.IS_GETTER, Visibility.NONE)
-                .visibility(PropertyAccessor.FIELD, Visibility.ANY)
-                // Omit null fields. Older members reject unknown fields. They can decode a value only if its newly
-                // added fields are null, and therefore omitted.
-                .defaultPropertyInclusion(
-                        JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))
-                .enable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
-                .disable(MapperFeature.SORT_CREATOR_PROPERTIES_FIRST)
-                // Use Jackson's own formatting of doubles, because the output of Double.toString changed in Java 19.
-                .enable(StreamWriteFeature.USE_FAST_DOUBLE_WRITER)
-                .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS, SerializationFeature.WRITE_DATES_WITH_ZONE_ID)
-                .disable(
-                        SerializationFeature.WRITE_DATES_AS_TIMESTAMPS,
-                        SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS)
-                .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-                .disable(
-                        DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE,
-                        DeserializationFeature.ACCEPT_FLOAT_AS_INT);
-        customizer.accept(builder);
-        ObjectMapper mapper = builder.build();
-        mapper.registerModule(new SimpleModule("multipaxos-sets") {
-            private static final long serialVersionUID = 1;
-
-            @Override
-            public void setupModule(SetupContext context) {
-                // The iteration order of a HashSet can depend on identity hash codes, which differ between members.
-                context.addAbstractTypeResolver(
-                        new SimpleAbstractTypeResolver().addMapping(Set.class, LinkedHashSet.class));
-                context.addAbstractTypeResolver(new HashOrderResolver());
-                context.addBeanSerializerModifier(new SetSorter(mapper));
-                if (RecordAccessorIntrospector.isNeeded()) {
-                    context.appendAnnotationIntrospector(new RecordAccessorIntrospector());
-                }
-            }
-        });
+        JacksonVersions.check();
+        JsonMapper mapper = StoredFormat.mapper(customizer);
+        new Jackson2Check(mapper).checkReachable(mapper.constructType(type));
         return new JsonCodec<>(type, mapper);
     }
 }

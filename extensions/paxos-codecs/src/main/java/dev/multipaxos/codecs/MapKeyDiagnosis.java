@@ -1,17 +1,17 @@
 package dev.multipaxos.codecs;
 
-import com.fasterxml.jackson.databind.BeanProperty;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.JsonMappingException;
-import com.fasterxml.jackson.databind.KeyDeserializer;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.deser.ContextualKeyDeserializer;
-import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
-import com.fasterxml.jackson.databind.module.SimpleModule;
 import dev.multipaxos.bytes.Bytes;
-import java.io.IOException;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.BeanProperty;
+import tools.jackson.databind.DatabindException;
+import tools.jackson.databind.DeserializationContext;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.KeyDeserializer;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.deser.ContextualKeyDeserializer;
+import tools.jackson.databind.exc.InvalidDefinitionException;
+import tools.jackson.databind.module.SimpleModule;
 
 /**
  * Explains Jackson's failures on unsupported map keys. Jackson's own messages omit the field, or advise turning off the
@@ -27,17 +27,17 @@ final class MapKeyDiagnosis {
         StringBuilder path = new StringBuilder(root);
         String message = "";
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            if (cause instanceof JsonMappingException mapping) {
-                for (JsonMappingException.Reference step : mapping.getPath()) {
-                    path.append(step.getFieldName() == null ? "[" + step.getIndex() + "]" : "." + step.getFieldName());
+            if (cause instanceof JacksonException mapping) {
+                for (JacksonException.Reference step : mapping.getPath()) {
+                    path.append(
+                            step.getPropertyName() == null
+                                    ? "[" + step.getIndex() + "]"
+                                    : "." + step.getPropertyName());
                 }
             }
             message = String.valueOf(cause.getMessage());
         }
-        // Older versions of Jackson fail with a ClassCastException.
-        return message.contains("INCOMPARABLE_KEY") || message.contains("cast to class java.lang.Comparable")
-                ? path + " has map keys that cannot be sorted" + ADVICE
-                : null;
+        return message.contains("INCOMPARABLE_KEY") ? path + " has map keys that cannot be sorted" + ADVICE : null;
     }
 
     /** {@return the explanation; null if the decoding failed for another reason} */
@@ -50,11 +50,12 @@ final class MapKeyDiagnosis {
         Class<?> keyType = invalid.getType().getRawClass();
         FieldFinder finder = new FieldFinder(type.getRawClass().getSimpleName());
         try {
-            mapper.copy()
-                    .registerModule(new SimpleModule("multipaxos-keys").addKeyDeserializer(keyType, finder))
+            mapper.rebuild()
+                    .addModule(new SimpleModule("multipaxos-keys").addKeyDeserializer(keyType, finder))
+                    .build()
                     .readValue(json.toArray(), type);
             return null;
-        } catch (IOException expected) {
+        } catch (JacksonException expected) {
             return finder.field + " has map keys of type " + keyType.getSimpleName() + ", which cannot be decoded"
                     + ADVICE;
         }
@@ -70,18 +71,17 @@ final class MapKeyDiagnosis {
         }
 
         @Override
-        public KeyDeserializer createContextual(DeserializationContext context, @Nullable BeanProperty property)
-                throws JsonMappingException {
+        public KeyDeserializer createContextual(DeserializationContext context, @Nullable BeanProperty property) {
             if (!isFound && property != null && property.getMember() != null) {
                 field = property.getMember().getDeclaringClass().getSimpleName() + "." + property.getName();
                 isFound = true;
             }
-            throw JsonMappingException.from(context, field);
+            throw DatabindException.from(context, field);
         }
 
         @Override
-        public Object deserializeKey(String key, DeserializationContext context) throws JsonMappingException {
-            throw JsonMappingException.from(context, field);
+        public Object deserializeKey(String key, DeserializationContext context) {
+            throw DatabindException.from(context, field);
         }
     }
 }
