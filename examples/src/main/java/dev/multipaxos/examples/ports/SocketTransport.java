@@ -236,7 +236,7 @@ public final class SocketTransport implements Transport {
         final BlockingQueue<byte[]> flushed = new LinkedBlockingQueue<>();
         final AtomicLong queuedBytes = new AtomicLong();
 
-        @SuppressWarnings("ReferenceEquality")
+        @SuppressWarnings("ReferenceEquality") // END is a sentinel.
         Connection(SocketChannel channel) {
             this.channel = channel;
             spawn(() -> {

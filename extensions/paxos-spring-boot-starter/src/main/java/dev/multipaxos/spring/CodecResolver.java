@@ -1,6 +1,5 @@
 package dev.multipaxos.spring;
 
-import com.fasterxml.jackson.core.type.TypeReference;
 import dev.multipaxos.Codec;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.StateMachine;
@@ -12,6 +11,7 @@ import java.util.Base64;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.ResolvableType;
+import tools.jackson.core.type.TypeReference;
 
 /** Finds the codecs for a state machine's type arguments: a matching bean if there is one, and JSON otherwise. */
 final class CodecResolver {

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -68,7 +69,8 @@ final class ListenerBeans implements SmartInitializingSingleton {
                     if (method.getDeclaringClass() == Object.class) {
                         return method.getName().equals("equals") ? self == arguments[0] : method.invoke(name);
                     }
-                    Runnable delivery = () -> deliver(name, bean.join(), method, arguments);
+                    Runnable delivery = () ->
+                            deliver(name, bean.join(), method, Objects.requireNonNullElse(arguments, new Object[0]));
                     if (!backlog.offer(delivery)) {
                         delivery.run();
                     }
@@ -76,7 +78,7 @@ final class ListenerBeans implements SmartInitializingSingleton {
                 }));
     }
 
-    private void deliver(String name, Object listener, Method event, Object @Nullable [] arguments) {
+    private void deliver(String name, Object listener, Method event, Object[] arguments) {
         if (gate.isClosed()) {
             return;
         }

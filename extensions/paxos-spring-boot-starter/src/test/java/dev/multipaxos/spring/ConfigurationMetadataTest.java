@@ -3,8 +3,6 @@ package dev.multipaxos.spring;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.multipaxos.Limits;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Timing;
@@ -18,6 +16,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.springframework.test.util.ReflectionTestUtils;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** Compares the file from which IDEs complete properties with the keys of {@code paxos-settings}. */
 class ConfigurationMetadataTest {
@@ -28,7 +28,7 @@ class ConfigurationMetadataTest {
                 .readTree(Path.of("src/main/resources/META-INF/spring-configuration-metadata.json")
                         .toFile())
                 .get("properties")
-                .forEach(property -> properties.put(property.get("name").asText(), property));
+                .forEach(property -> properties.put(property.get("name").asString(), property));
     }
 
     private static List<?> keys(String name) throws ReflectiveOperationException {
@@ -66,7 +66,7 @@ class ConfigurationMetadataTest {
                                     "multipaxos.transport.client-connections-max");
                 } else {
                     Object changed =
-                            ReflectionTestUtils.invokeMethod(option, "apply", section.getValue(), text.asText());
+                            ReflectionTestUtils.invokeMethod(option, "apply", section.getValue(), text.asString());
                     assertThat(changed).as(name).usingRecursiveComparison().isEqualTo(section.getValue());
                 }
             }

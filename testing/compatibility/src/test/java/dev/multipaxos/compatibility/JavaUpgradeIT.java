@@ -50,6 +50,9 @@ class JavaUpgradeIT {
             cluster.startClient("now", 1, today);
             rollOut(cluster, today);
 
+            cluster.snapshot(1); // A rollback must read the files that the new RocksDB and SQLite have written.
+            cluster.replace(1, onJava25);
+
             cluster.stopClientsAndVerify();
             jdbc.assertTriggerCountedEachStep();
         } finally {
