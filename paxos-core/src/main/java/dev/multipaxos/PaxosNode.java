@@ -56,8 +56,9 @@ import org.jspecify.annotations.Nullable;
  * library from another thread: Java closes a file that the thread is reading or writing, which can stop the node.
  *
  * <p><b>Unloading.</b> An application server can unload an application that has closed its nodes, hosts, clients and
- * locks. Idle helper threads and pending retries can delay that by about a minute. {@code DriverManager} keeps every
- * JDBC driver that it has found, including {@code SqlDriver} and SQLite's. If the application uses {@code
+ * locks. Idle helper threads and pending retries can delay that by about a minute. The JDK's caches also have soft
+ * references to the classes, which the garbage collector clears when it needs the memory. {@code DriverManager} keeps
+ * every JDBC driver that it has found, including {@code SqlDriver} and SQLite's. If the application uses {@code
  * DriverManager}, and the server does not deregister drivers, call {@code DriverManager.deregisterDriver} for both.
  *
  * <p><b>Failures.</b> Futures fail with a {@link PaxosException}, whose type states whether the command may have been

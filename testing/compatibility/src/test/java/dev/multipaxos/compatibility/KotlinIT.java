@@ -26,7 +26,8 @@ class KotlinIT {
     /**
      * The expected lines are the output of the same program with the jars of the release 8685de0a2, Jackson 2.22.4 and
      * JDK 17. For the recording, its imports named {@code com.fasterxml.jackson}, and it enabled {@code
-     * SingletonSupport} instead of disabling {@code StrictNullChecks}, because the defaults differ. Never record them with the current code.
+     * SingletonSupport} instead of disabling {@code StrictNullChecks}, because the defaults differ. Never record them
+     * with the current code.
      */
     @Test
     void kotlin_commands_are_encoded_and_decoded_as_by_the_release(@TempDir Path classes) throws IOException {

@@ -23,7 +23,12 @@ class RedeployTest {
 
     @Test
     void the_class_loader_of_closed_nodes_and_hosts_is_collected() {
-        Launcher.java(Container.class).options(Launcher.SHORT_RUN).run().assertCode(0);
+        // The JDK caches method handles in soft references. The option clears them as a shortage of memory would.
+        Launcher.java(Container.class)
+                .options(Launcher.SHORT_RUN)
+                .options("-XX:SoftRefLRUPolicyMSPerMB=0")
+                .run()
+                .assertCode(0);
     }
 
     /** Deploys the application, and waits until its class loader has been collected. */
