@@ -14,24 +14,26 @@ import java.time.LocalTime;
 import java.time.OffsetDateTime;
 import java.time.OffsetTime;
 import java.time.ZonedDateTime;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.DatabindContext;
 import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.cfg.MapperConfig;
 import tools.jackson.databind.introspect.Annotated;
 import tools.jackson.databind.introspect.AnnotatedClass;
-import tools.jackson.databind.introspect.AnnotatedClassResolver;
 import tools.jackson.databind.introspect.AnnotatedMember;
 import tools.jackson.databind.introspect.AnnotatedMethod;
 import tools.jackson.databind.introspect.AnnotatedParameter;
 import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import tools.jackson.databind.jsontype.NamedType;
+import tools.jackson.databind.jsontype.PolymorphicTypeValidator;
+import tools.jackson.databind.jsontype.TypeIdResolver;
 import tools.jackson.databind.jsontype.impl.StdTypeResolverBuilder;
 import tools.jackson.databind.type.ResolvedRecursiveType;
 import tools.jackson.databind.util.BeanUtil;
@@ -101,6 +103,19 @@ final class FormatIntrospector extends JacksonAnnotationIntrospector {
         }
 
         @Override
+        protected TypeIdResolver idResolver(
+                DatabindContext context,
+                JavaType baseType,
+                PolymorphicTypeValidator validator,
+                Collection<NamedType> subtypes,
+                boolean forWriting,
+                boolean forReading) {
+            TypeIdResolver ids = super.idResolver(context, baseType, validator, subtypes, forWriting, forReading);
+            boolean usesClassNames = _idType == JsonTypeInfo.Id.CLASS || _idType == JsonTypeInfo.Id.MINIMAL_CLASS;
+            return usesClassNames && _customIdResolver == null ? new TreeClassNames(ids, baseType) : ids;
+        }
+
+        @Override
         public StdTypeResolverBuilder withDefaultImpl(Class<?> defaultImpl) {
             _defaultImpl = defaultImpl; // Each builder is used once.
             return this;
@@ -161,26 +176,11 @@ final class FormatIntrospector extends JacksonAnnotationIntrospector {
         }
     }
 
-    /** Ignores the annotation on a value that is written as a whole. Jackson 3 would pass null to a constructor. */
     @Override
     public @Nullable NameTransformer findUnwrappingNameTransformer(MapperConfig<?> config, AnnotatedMember member) {
         NameTransformer names = super.findUnwrappingNameTransformer(config, member);
-        if (names == null || !(member instanceof AnnotatedParameter)) {
-            return names;
-        }
-        JavaType type = member.getType().isReferenceType() ? member.getType().getContentType() : member.getType();
-        if (type.isContainerType()
-                || type.isEnumType()
-                || type.isAbstract()
-                || ClassFields.isFromJdk(type.getRawClass())) {
-            return null;
-        }
-        AnnotatedClass annotated = AnnotatedClassResolver.resolve(config, type, config);
-        boolean isWhole = findDeserializer(config, annotated) != null
-                || Stream.<Iterable<? extends Annotated>>of(annotated.fields(), annotated.memberMethods())
-                        .flatMap(members -> StreamSupport.stream(members.spliterator(), false))
-                        .anyMatch(each -> Boolean.TRUE.equals(hasAsValue(config, each)));
-        return isWhole ? null : names;
+        boolean isRead = config instanceof DeserializationConfig || member instanceof AnnotatedParameter;
+        return names != null && isRead && UnwrappedTypes.isReadWhole(config, member, valueType(member)) ? null : names;
     }
 
     private static JavaType valueType(Annotated element) {

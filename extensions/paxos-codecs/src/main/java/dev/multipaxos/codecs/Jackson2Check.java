@@ -28,9 +28,9 @@ import tools.jackson.databind.type.CollectionType;
 import tools.jackson.databind.type.MapType;
 
 /**
- * Rejects the classes in which {@link Jackson2Usage} finds a problem. The declared types are checked when the codec is
- * created, so that a member does not start. Other classes, such as those in a field of type {@code Object}, are checked
- * when they first occur. An instance is used for one check, by one thread.
+ * Rejects the classes in which {@link Jackson2Usage} or {@link AnnotationConflicts} finds a problem. The declared types
+ * are checked when the codec is created, so that a member does not start. Other classes, such as those in a field of
+ * type {@code Object}, are checked when they first occur. An instance is used for one check, by one thread.
  */
 final class Jackson2Check {
     private final ObjectMapper mapper;
@@ -61,13 +61,20 @@ final class Jackson2Check {
             parts.add(type.getContentType());
         } else if (!ClassFields.isFromJdk(type.getRawClass()) && visited.add(type.getRawClass())) {
             AnnotatedClass annotated = classes.introspectClassAnnotations(type);
-            problem = Jackson2Usage.find(config, annotated);
+            problem = findInClass(mapper, annotated);
             addParts(type, annotated, parts);
         }
         for (int i = 0; problem == null && i < parts.size(); i++) {
             problem = findProblem(parts.get(i));
         }
         return problem == null || hasOwnHandlers(type) ? null : problem;
+    }
+
+    private static @Nullable String findInClass(ObjectMapper mapper, AnnotatedClass annotated) {
+        String problem = Jackson2Usage.find(mapper.serializationConfig(), annotated);
+        return problem != null || annotated.getType() == null
+                ? problem
+                : new AnnotationConflicts(mapper).find(annotated.getType());
     }
 
     private void addParts(JavaType type, AnnotatedClass annotated, List<JavaType> parts) {
@@ -135,12 +142,13 @@ final class Jackson2Check {
         Class<?> type = handler.getClass();
         return type == ToStringSerializer.class
                 || (!type.getName().startsWith("tools.jackson.databind.")
-                        && type.getNestHost() != EnumOrdinalsModule.class);
+                        && type.getNestHost() != EnumOrdinalsModule.class
+                        && type.getNestHost() != ArrayShapeModifier.class);
     }
 
     private static <H> H check(Supplier<ObjectMapper> mapper, BeanDescription.Supplier bean, H handler) {
         if (!ClassFields.isFromJdk(bean.getBeanClass()) && !isOwn(handler)) {
-            String problem = Jackson2Usage.find(mapper.get().serializationConfig(), bean.getClassInfo());
+            String problem = findInClass(mapper.get(), bean.getClassInfo());
             if (problem != null) {
                 throw new IllegalArgumentException(problem);
             }

@@ -1,6 +1,8 @@
 package dev.multipaxos.codecs;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.Nulls;
+import java.nio.file.Path;
 import java.text.DateFormat;
 import java.time.Month;
 import java.time.Year;
@@ -10,7 +12,10 @@ import java.util.Locale;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.BeanProperty;
 import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.JavaType;
@@ -21,8 +26,12 @@ import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.deser.Deserializers;
+import tools.jackson.databind.deser.ValueDeserializerModifier;
 import tools.jackson.databind.deser.jdk.AtomicReferenceDeserializer;
 import tools.jackson.databind.deser.jdk.EnumDeserializer;
+import tools.jackson.databind.deser.jdk.EnumSetDeserializer;
+import tools.jackson.databind.deser.jdk.JDKFromStringDeserializer;
+import tools.jackson.databind.deser.std.DelegatingDeserializer;
 import tools.jackson.databind.ext.javatime.ser.YearSerializer;
 import tools.jackson.databind.jsontype.TypeDeserializer;
 import tools.jackson.databind.module.SimpleModule;
@@ -30,6 +39,7 @@ import tools.jackson.databind.ser.Serializers;
 import tools.jackson.databind.ser.jdk.DateTimeSerializerBase;
 import tools.jackson.databind.ser.jdk.EnumSerializer;
 import tools.jackson.databind.ser.std.ToStringSerializer;
+import tools.jackson.databind.type.CollectionType;
 import tools.jackson.databind.type.ReferenceType;
 import tools.jackson.databind.util.EnumResolver;
 
@@ -45,6 +55,8 @@ final class JdkTypesModule extends SimpleModule {
     public void setupModule(SetupContext context) {
         context.addSerializers(new Writers());
         context.addDeserializers(new Readers());
+        context.addDeserializerModifier(new Adjustments());
+        context.addSerializers(new NestedArraySerializer.Provider());
     }
 
     private static final class Writers implements Serializers {
@@ -109,6 +121,67 @@ final class JdkTypesModule extends SimpleModule {
         @Override
         public boolean hasDeserializerFor(DeserializationConfig config, Class<?> type) {
             return type == Month.class || type == Locale.class || type == AtomicReference.class;
+        }
+    }
+
+    private static final class Adjustments extends ValueDeserializerModifier {
+        private static final long serialVersionUID = 1;
+
+        @Override
+        public ValueDeserializer<?> modifyDeserializer(
+                DeserializationConfig config, BeanDescription.Supplier bean, ValueDeserializer<?> deserializer) {
+            return bean.getBeanClass() == Path.class && deserializer instanceof JDKFromStringDeserializer
+                    ? new ExactPath(deserializer)
+                    : deserializer;
+        }
+
+        @Override
+        public ValueDeserializer<?> modifyCollectionDeserializer(
+                DeserializationConfig config,
+                CollectionType type,
+                BeanDescription.Supplier bean,
+                ValueDeserializer<?> deserializer) {
+            return deserializer.getClass() == EnumSetDeserializer.class
+                    ? new SkipNulls(type.getContentType())
+                    : deserializer;
+        }
+    }
+
+    /** Reads a path that is not a URI as it is. Jackson would trim it, and read an empty one as null. */
+    private static final class ExactPath extends DelegatingDeserializer {
+        ExactPath(ValueDeserializer<?> uris) {
+            super(uris);
+        }
+
+        @Override
+        protected ValueDeserializer<?> newDelegatingInstance(ValueDeserializer<?> uris) {
+            return new ExactPath(uris);
+        }
+
+        @Override
+        public Object deserialize(JsonParser in, DeserializationContext context) {
+            if (!in.hasToken(JsonToken.VALUE_STRING)) {
+                return context.handleUnexpectedToken(Path.class, in);
+            }
+            return in.getString().contains(":") ? super.deserialize(in, context) : Path.of(in.getString());
+        }
+
+        @Override
+        public Object deserializeWithType(JsonParser in, DeserializationContext context, TypeDeserializer types) {
+            return types.deserializeTypedFromScalar(in, context);
+        }
+    }
+
+    /** Skips a null in an {@code EnumSet}, unless the field says otherwise. Jackson would fail. */
+    private static final class SkipNulls extends EnumSetDeserializer {
+        SkipNulls(JavaType enumType) {
+            super(enumType, null);
+        }
+
+        @Override
+        protected Nulls findContentNullStyle(DeserializationContext context, @Nullable BeanProperty property) {
+            Nulls style = super.findContentNullStyle(context, property);
+            return style == null || style == Nulls.DEFAULT ? Nulls.SKIP : style;
         }
     }
 

@@ -5,6 +5,7 @@ import dev.multipaxos.bytes.Bytes;
 import java.lang.reflect.Type;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullUnmarked;
+import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -42,6 +43,14 @@ import tools.jackson.databind.json.JsonMapper;
  * 2. The methods of this class throw {@link IllegalArgumentException} if the type, or the declared type of one of its
  * parts, depends on them. Any other such class is rejected when a value first contains it. A class is accepted if it
  * also has each annotation of Jackson 3, directly or through a mix-in, or if it has a serializer and a deserializer.
+ *
+ * <p>The methods also reject three combinations that Jackson 3 treats differently, with a remedy in the message:
+ *
+ * <ul>
+ *   <li>a type id in an {@code EXTERNAL_PROPERTY}, beside {@code @JsonUnwrapped} or in the shape {@code ARRAY};
+ *   <li>the shape {@code STRING} on objects with numeric ids from {@code @JsonIdentityInfo};
+ *   <li>{@code @JsonAnySetter} in a class with a {@code @JsonCreator}, if it unwraps a field but no parameter.
+ * </ul>
  *
  * <p>The methods throw {@link IllegalStateException} if jackson-databind is older than 3.1.4, or jackson-annotations is
  * older than 2.21.
@@ -121,18 +130,39 @@ public final class Json {
     /** {@return a codec with a customized Jackson mapper} The customizer can add a module, for example. */
     @NullUnmarked
     public static <T> Codec<T> codec(Class<T> type, Consumer<JsonMapper.Builder> customizer) {
-        return create(type, customizer);
+        return codec(type, customizer, limits -> {});
     }
 
     /** {@return a codec for a generic type, with a customized Jackson mapper} */
     @NullUnmarked
     public static <T> Codec<T> codec(TypeReference<T> type, Consumer<JsonMapper.Builder> customizer) {
-        return create(type.getType(), customizer);
+        return codec(type, customizer, limits -> {});
     }
 
-    private static <T> Codec<T> create(Type type, Consumer<JsonMapper.Builder> customizer) {
+    /**
+     * {@return a codec with a customized Jackson mapper and other limits} The last argument receives the codec's limits
+     * on nesting and on the lengths of numbers, strings and names. The limit on nesting also applies to encoding. Every
+     * member and client needs the same limits, and they must admit every stored command.
+     */
+    @NullUnmarked
+    public static <T> Codec<T> codec(
+            Class<T> type, Consumer<JsonMapper.Builder> customizer, Consumer<StreamReadConstraints.Builder> limits) {
+        return create(type, customizer, limits);
+    }
+
+    /** {@return a codec for a generic type, with the settings of {@link #codec(Class, Consumer, Consumer)}} */
+    @NullUnmarked
+    public static <T> Codec<T> codec(
+            TypeReference<T> type,
+            Consumer<JsonMapper.Builder> customizer,
+            Consumer<StreamReadConstraints.Builder> limits) {
+        return create(type.getType(), customizer, limits);
+    }
+
+    private static <T> Codec<T> create(
+            Type type, Consumer<JsonMapper.Builder> customizer, Consumer<StreamReadConstraints.Builder> limits) {
         JacksonVersions.check();
-        JsonMapper mapper = StoredFormat.mapper(customizer);
+        JsonMapper mapper = StoredFormat.mapper(customizer, limits);
         new Jackson2Check(mapper).checkReachable(mapper.constructType(type));
         return new JsonCodec<>(type, mapper);
     }

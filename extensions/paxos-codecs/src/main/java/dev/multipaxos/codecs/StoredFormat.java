@@ -19,7 +19,6 @@ import tools.jackson.core.json.JsonFactory;
 import tools.jackson.core.json.JsonWriteFeature;
 import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.DatabindContext;
-import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.MapperFeature;
@@ -29,8 +28,6 @@ import tools.jackson.databind.SerializationFeature;
 import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.cfg.SerializerFactoryConfig;
-import tools.jackson.databind.deser.BeanDeserializerBuilder;
-import tools.jackson.databind.deser.ValueDeserializerModifier;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsontype.PolymorphicTypeValidator;
 import tools.jackson.databind.module.SimpleAbstractTypeResolver;
@@ -51,8 +48,8 @@ final class StoredFormat {
 
     private StoredFormat() {}
 
-    static JsonMapper mapper(Consumer<JsonMapper.Builder> customizer) {
-        JsonMapper.Builder builder = withDefaultsOfJackson2()
+    static JsonMapper mapper(Consumer<JsonMapper.Builder> customizer, Consumer<StreamReadConstraints.Builder> limits) {
+        JsonMapper.Builder builder = withDefaultsOfJackson2(limits)
                 .annotationIntrospector(new FormatIntrospector())
                 .addMixIn(Bytes.class, BytesMixIn.class)
                 .changeDefaultVisibility(visibility -> visibility
@@ -83,22 +80,28 @@ final class StoredFormat {
         return mapper;
     }
 
-    /** {@return a mapper with the same limits, but without the codec's and the application's settings} */
+    /** {@return a mapper without the codec's and the application's settings, and without limits} */
     static JsonMapper plainMapper() {
-        return withDefaultsOfJackson2().build();
+        return withDefaultsOfJackson2(limits -> limits.maxNestingDepth(Integer.MAX_VALUE)
+                        .maxNumberLength(Integer.MAX_VALUE)
+                        .maxNameLength(Integer.MAX_VALUE)
+                        .maxStringLength(Integer.MAX_VALUE))
+                .build();
     }
 
-    private static JsonMapper.Builder withDefaultsOfJackson2() {
+    private static JsonMapper.Builder withDefaultsOfJackson2(Consumer<StreamReadConstraints.Builder> limits) {
         // Lower limits would reject stored commands. Higher limits would admit commands that stop older members.
+        StreamReadConstraints.Builder defaults = StreamReadConstraints.builder()
+                .maxNestingDepth(DEPTH_MAX)
+                .maxNumberLength(NUMBER_CHARS_MAX)
+                .maxNameLength(NAME_BYTES_MAX)
+                .maxStringLength(STRING_CHARS_MAX);
+        limits.accept(defaults);
+        StreamReadConstraints reading = defaults.build();
         JsonFactory factory = JsonFactory.builder()
-                .streamReadConstraints(StreamReadConstraints.builder()
-                        .maxNestingDepth(DEPTH_MAX)
-                        .maxNumberLength(NUMBER_CHARS_MAX)
-                        .maxNameLength(NAME_BYTES_MAX)
-                        .maxStringLength(STRING_CHARS_MAX)
-                        .build())
+                .streamReadConstraints(reading)
                 .streamWriteConstraints(StreamWriteConstraints.builder()
-                        .maxNestingDepth(DEPTH_MAX)
+                        .maxNestingDepth(reading.getMaxNestingDepth())
                         .build())
                 .build();
         // The first call covers only some of the differences.
@@ -117,7 +120,8 @@ final class StoredFormat {
                 .accessorNaming(new AccessorNames())
                 .polymorphicTypeValidator(new AnyBaseType())
                 .addModules(new JdkTypesModule(), new EnumOrdinalsModule())
-                .addModule(new SimpleModule("multipaxos-unwrapped").setDeserializerModifier(new UnwrappedLeniency()));
+                .addModule(new SimpleModule("multipaxos-unwrapped").setDeserializerModifier(new UnwrappedModifier()))
+                .addModule(new SimpleModule("multipaxos-arrays").setDeserializerModifier(new ArrayShapeModifier()));
         for (MapperFeature feature : MapperFeature.values()) {
             if (feature.name().equals("EXTERNAL_TYPE_ID_ALWAYS_VISIBLE")) { // Jackson 3.1 has only this behaviour.
                 builder.enable(feature);
@@ -171,25 +175,6 @@ final class StoredFormat {
         @Override
         public Validity validateSubType(DatabindContext context, JavaType type, JavaType subtype) {
             return Validity.ALLOWED;
-        }
-    }
-
-    /** Ignores unknown fields beside an unwrapped one. Jackson 2 cannot detect them, so logs may contain them. */
-    private static final class UnwrappedLeniency extends ValueDeserializerModifier {
-        private static final long serialVersionUID = 1;
-
-        @Override
-        public BeanDeserializerBuilder updateBuilder(
-                DeserializationConfig config, BeanDescription.Supplier bean, BeanDeserializerBuilder builder) {
-            builder.getProperties().forEachRemaining(property -> {
-                if (property.getMember() != null
-                        && config.getAnnotationIntrospector()
-                                        .findUnwrappingNameTransformer(config, property.getMember())
-                                != null) {
-                    builder.setIgnoreUnknownProperties(true);
-                }
-            });
-            return builder;
         }
     }
 

@@ -14,6 +14,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.time.DayOfWeek;
 import java.util.AbstractSet;
 import java.util.ArrayList;
@@ -351,5 +352,17 @@ class ExactCommandsTest {
                 .isNotNull();
         assertThatThrownBy(() -> codec.decodeAtVersion(Bytes.utf8("{\"value\":" + "1".repeat(1_001) + "}"), 0))
                 .hasMessageContaining("1001");
+    }
+
+    @Test
+    void raisedLimitsApplyToStoredAndNewCommands() {
+        Codec<Object> raised = Json.codec(Object.class, mapper -> {}, limits -> limits.maxNumberLength(2_000));
+        Object number = new BigInteger("1".repeat(2_000));
+        Bytes stored = raised.encodeExactly(number);
+        assertThat(raised.decode(stored)).isEqualTo(number);
+        assertThat(raised.decodeAtVersion(stored, 0)).isEqualTo(number);
+        assertThatThrownBy(() -> Json.codec(Object.class).decode(stored)).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> raised.decode(Bytes.utf8("1".repeat(2_001))))
+                .isInstanceOf(IllegalArgumentException.class);
     }
 }

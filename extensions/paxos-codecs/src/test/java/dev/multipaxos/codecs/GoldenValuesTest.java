@@ -15,10 +15,10 @@ import org.junit.jupiter.api.condition.OS;
  * Checks that every stored command decodes to the same value, and every value encodes to the same bytes, as with the
  * release 8685de0a2, which used Jackson 2.22.4.
  *
- * <p>The file {@code golden-values.txt} is the output of {@link #main} on JDK 17, with the jars of that release. For the
- * recording, the classes {@code Golden*} and {@code ValueGenerator} were compiled with {@code -parameters}, after {@code
- * tools.jackson} in their imports was replaced by {@code com.fasterxml.jackson}. Record a new case in the same way, and
- * never with the current code.
+ * <p>The file {@code golden-values.txt} is the output of {@link #main} on JDK 17, with the jars of that release. For
+ * the recording, the classes {@code Golden*} and {@code ValueGenerator} were compiled with {@code -parameters}, after
+ * {@code tools.jackson} in their imports was replaced by {@code com.fasterxml.jackson}. Record a new case in the same
+ * way, and never with the current code.
  */
 class GoldenValuesTest {
     private static final long STACK_BYTES = 64 << 20; // Some values have 1,000 levels.
@@ -40,6 +40,7 @@ class GoldenValuesTest {
             GoldenRecorder golden = new GoldenRecorder();
             GoldenJdkValues.record(golden);
             GoldenClassValues.record(golden);
+            GoldenLayoutValues.record(golden);
             return golden.lines();
         } finally {
             TimeZone.setDefault(original);
