@@ -96,7 +96,7 @@
     <dependency>
       <groupId>org.springframework</groupId>
       <artifactId>spring-aop</artifactId>
-      <version>6.2.19</version>
+      <version>7.1.1</version>
       <scope>test</scope>
     </dependency>
     <!-- The JSON codec of the earlier versions needs Jackson 2. -->
