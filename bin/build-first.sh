@@ -7,6 +7,9 @@ write_classpath=org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-cl
 if ! command -v "$java" > /dev/null; then
   echo "$program: java was not found: install JDK 25 or later, or set JAVA_HOME" >&2
   exit 2
+elif [[ $("$java" -fullversion 2>&1) =~ \"([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -lt 25 ]; then # This starts no JVM.
+  echo "$program: $java is older than Java 25: install JDK 25 or later, or set JAVA_HOME" >&2
+  exit 2
 fi
 
 # build_first BUILT UNUSED MODULE ARGUMENTS...: runs Maven for MODULE if the file BUILT is missing, or older than any
@@ -49,7 +52,7 @@ exec_with_archive() {
   if [ -f "$archive" ]; then # The JVM ignores an archive that is corrupt or outdated, and must not report that.
     set -- "-XX:SharedArchiveFile=$archive" -XX:+VerifySharedSpaces '-Xlog:cds*=off' "$@"
   fi
-  exec "$java" "-Dkv.archive=$archive" "$@"
+  exec "$java" --enable-native-access=ALL-UNNAMED "-Dkv.archive=$archive" "$@"
 }
 
 # build_classes MODULE: compiles the module, and sets $classpath.

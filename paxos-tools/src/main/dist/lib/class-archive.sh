@@ -7,6 +7,7 @@
 #     Creates an archive. JAR and ARCHIVE are absolute paths.
 set -eu
 action=$1 java=$2 jar=$3 command_class=$4
+native=--enable-native-access=ALL-UNNAMED # A JVM that uses the archive must have this option too.
 
 create() {
   archive=$1
@@ -15,9 +16,10 @@ create() {
   trap 'exit 1' HUP INT TERM
   cd "$work"
   unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS # They may name agents, ports or log files.
-  "$java" -Xmx256m -XX:TieredStopAtLevel=1 -XX:DumpLoadedClassList=classes -cp "$jar" \
+  "$java" -Xmx256m $native -XX:TieredStopAtLevel=1 -XX:DumpLoadedClassList=classes -cp "$jar" \
     dev.multipaxos.tools.ArchiveTraining data "$command_class"
-  "$java" -Xmx256m -Xshare:dump -XX:SharedClassListFile=classes -XX:SharedArchiveFile=archive -cp "$jar" > dump.log
+  "$java" -Xmx256m $native -Xshare:dump -XX:SharedClassListFile=classes -XX:SharedArchiveFile=archive -cp "$jar" \
+    > dump.log
   sync archive 2> /dev/null || true
   mv -f archive "$archive" # No JVM ever sees a partial file.
 }

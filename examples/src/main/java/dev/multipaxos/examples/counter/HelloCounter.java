@@ -19,9 +19,12 @@ import java.util.List;
  * A replicated counter in one class. Run each of these commands in its own terminal:
  *
  * <pre>
- * java -cp examples/target/examples.jar dev.multipaxos.examples.counter.HelloCounter 1
- * java -cp examples/target/examples.jar dev.multipaxos.examples.counter.HelloCounter 2
- * java -cp examples/target/examples.jar dev.multipaxos.examples.counter.HelloCounter 3
+ * java --enable-native-access=ALL-UNNAMED -cp examples/target/examples.jar \
+ *     dev.multipaxos.examples.counter.HelloCounter 1
+ * java --enable-native-access=ALL-UNNAMED -cp examples/target/examples.jar \
+ *     dev.multipaxos.examples.counter.HelloCounter 2
+ * java --enable-native-access=ALL-UNNAMED -cp examples/target/examples.jar \
+ *     dev.multipaxos.examples.counter.HelloCounter 3
  * </pre>
  *
  * <p>Each process adds 1 to the counter, prints the value that it reads back, and keeps running until you press Ctrl+C.

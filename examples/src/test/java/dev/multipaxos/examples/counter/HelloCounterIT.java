@@ -63,7 +63,7 @@ class HelloCounterIT {
         List<ChildProcess> nodes = IntStream.rangeClosed(1, 3)
                 .mapToObj(id -> Launcher.java(HelloCounter.class)
                         .options(Launcher.SHORT_RUN)
-                        .options("-Xmx128m")
+                        .options("-Xmx128m", "--enable-native-access=ALL-UNNAMED")
                         .arguments(Integer.toString(id))
                         .directory(directory)
                         .timeout(TIMEOUT)
@@ -72,6 +72,8 @@ class HelloCounterIT {
         try {
             List<Long> results = nodes.stream().map(HelloCounterIT::added).toList();
             nodes.forEach(ChildProcess::assertAlive);
+            nodes.forEach(node ->
+                    assertThat(node.output()).as("the warnings of the JVM").doesNotContain("WARNING:"));
             return results;
         } finally {
             nodes.forEach(node -> System.err.print(node.output()));

@@ -36,6 +36,7 @@ public final class ServerProcess implements AutoCloseable {
     public ServerProcess(List<String> javaOptions, List<String> program, Path directory, Path output) {
         command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.add("--enable-native-access=ALL-UNNAMED");
         command.addAll(javaOptions);
         command.add("-cp");
         command.add(Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))

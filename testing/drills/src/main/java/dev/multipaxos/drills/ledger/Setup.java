@@ -53,7 +53,6 @@ record Setup(int hosts, int rate, long dataBytes) {
                 // In short-lived JVMs that share a few cores, the optimizing compiler uses more CPU time than it saves.
                 "-XX:TieredStopAtLevel=" + (dataBytes >= 1 << 30 ? 4 : 1),
                 "-XX:-UsePerfData",
-                "--enable-native-access=ALL-UNNAMED",
                 "-Dkv.log=INFO");
     }
 }
