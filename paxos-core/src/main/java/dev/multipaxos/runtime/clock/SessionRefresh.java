@@ -19,10 +19,12 @@ public final class SessionRefresh {
     static final long NONE = Long.MIN_VALUE;
 
     /**
-     * A batch that only advances the time still needs a command. That command is a keep-alive for the session id 1,
+     * The command for a batch that only advances the time or fills a slot. It is a keep-alive for the session id 1,
      * which matches no session: the high bits of a real id hold a slot number, and so are never 0.
      */
-    private static final List<Long> NO_SESSION = List.of(1L);
+    public static final Command NO_EFFECT = new Command(Command.Kind.KEEP_ALIVE, 1, 0, 0, Bytes.EMPTY);
+
+    private static final List<Long> NO_SESSION = List.of(NO_EFFECT.session());
 
     private final LongSupplier logMillis;
     private final Runnable requestSessions;

@@ -72,6 +72,7 @@ public final class EventLoop {
         this.clock = parts.clock();
         this.deadlines = clock.deadlines();
         this.commandTimer = new CommandTimer(parts);
+        deadlines.whileActive(new SlotFiller(context, parts));
         this.lease = parts.lease();
         this.leadership = parts.leadership();
         this.admissionControl = parts.admissionControl();

@@ -44,6 +44,7 @@ import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.PeerGate;
 import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.runtime.peer.VoteReports.Electorate;
+import dev.multipaxos.runtime.snapshot.Repair;
 import dev.multipaxos.runtime.store.QueryRunner;
 import dev.multipaxos.runtime.store.StoreFileCheck;
 import dev.multipaxos.runtime.store.ViewQuery;
@@ -513,15 +514,10 @@ public final class GroupRuntime<C, R> {
         meters.remove(meter);
     }
 
-    /**
-     * {@return whether the member has yet to fetch lost data} An election decides the slots in which the member has
-     * lost votes, unless a majority has lost them. Without an election, those slots may merely be unused.
-     */
+    /** {@return whether the member has yet to execute the slots whose values or votes it has lost} */
     public boolean lacksData() {
-        long executed = assembly.apply().executedUpTo();
-        return assembly.snapshots().repair().isRebuilding()
-                || (executed < assembly.snapshots().repair().damagedSlot()
-                        && executed <= assembly.leadership().chosenAtElection());
+        Repair repair = assembly.snapshots().repair();
+        return repair.isRebuilding() || assembly.apply().executedUpTo() < repair.damagedSlot();
     }
 
     /**

@@ -83,7 +83,7 @@ public final class Leadership implements PendingProposals.Target {
     private Ballot ballot = Ballot.ZERO; // the ballot of the latest known leader
     private Ballot promised = Ballot.ZERO; // lower than that ballot if this node has missed the leader's election
     private final Ballot promisedAtStart;
-    private volatile long chosenAtElection = -1;
+    private long chosenAtElection = -1;
     private volatile View view;
     private final LeadershipTransfers leadershipTransfers;
 
@@ -166,8 +166,8 @@ public final class Leadership implements PendingProposals.Target {
         return view;
     }
 
-    /** {@return the end of the chosen prefix before this run's latest promise; -1 if there is none} Any thread. */
-    public long chosenAtElection() {
+    /** {@return the end of the chosen prefix before this run's latest promise; -1 if there is none} */
+    long chosenAtElection() {
         return chosenAtElection;
     }
 

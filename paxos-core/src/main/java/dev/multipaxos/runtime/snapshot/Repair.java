@@ -76,6 +76,11 @@ public final class Repair {
         return damagedSlot;
     }
 
+    /** {@return the last slot that must be executed before a snapshot can replace the lost votes; at most 0 if none} */
+    public long lostVotesSlot() {
+        return Math.max(damagedSlot, lostVotesUpTo);
+    }
+
     /** {@return whether the pause after a failure is not over} */
     boolean isPaused(long nowNanos) {
         return failures > 0 && nowNanos - retryNanos < 0;

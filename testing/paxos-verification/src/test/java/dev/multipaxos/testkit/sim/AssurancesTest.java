@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the frozen phase with chosen faults and with random ones. {@link Assurances} has the assertions. */
@@ -159,6 +160,41 @@ class AssurancesTest {
         }
         down.start();
         cluster.check(cluster.heals(), "the last voter is back");
+    }
+
+    /**
+     * A leader that is cut off votes in slots that no other member sees, and then loses those votes. Its successor has
+     * no commands for these slots. Each member has that role once, so the test need not know who leads.
+     */
+    @ParameterizedTest
+    @CsvSource({"false, 0", "false, 1", "false, 2", "true, 0", "true, 1", "true, 2"})
+    void an_idle_cluster_tolerates_a_failure_once_a_member_that_lost_votes_in_unused_slots_is_ready(
+            boolean isHost, int index) throws IOException {
+        AddressNetwork network = new AddressNetwork(Duration.ZERO);
+        DamagedCluster cluster = new DamagedCluster(
+                new DamagedMember.Setup(isHost, DamagedMember.Layout.FULL, false, 0, network, new SplittableRandom(1)));
+        assertThat(cluster.heals()).isTrue();
+        cluster.snapshot();
+        DamagedMember damaged = cluster.members.get(index);
+        List<DamagedMember> others =
+                cluster.members.stream().filter(member -> member != damaged).toList();
+        others.forEach(other -> network.cut(damaged.address, other.address));
+        for (int number = 1_001; number <= 1_004; number++) {
+            CompletableFuture<?> unused = damaged.propose(number);
+            cluster.pass(Duration.ofMillis(20));
+        }
+        damaged.directory.moveAway(".log");
+        damaged.stop(true);
+        network.healCuts();
+        cluster.pass(Duration.ofSeconds(5));
+
+        damaged.start();
+        cluster.check(cluster.becomesWhole(), "the member does not recover");
+        DamagedMember leader =
+                others.stream().filter(DamagedMember::leads).findFirst().orElseThrow();
+        leader.stop(true);
+
+        cluster.check(cluster.write(damaged), "two ready members do not commit");
     }
 
     /**

@@ -144,6 +144,11 @@ final class DamagedCluster {
                 && running.stream().noneMatch(process -> process.health().has(GROUPS_REBUILDING));
     }
 
+    /** {@return whether all members become ready, without a command of the application} */
+    boolean becomesWhole() {
+        return becomes(this::isWhole);
+    }
+
     List<DamagedMember> failed() {
         return members.stream().filter(DamagedMember::hasFailed).toList();
     }

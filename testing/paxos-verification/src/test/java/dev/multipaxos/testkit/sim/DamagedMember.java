@@ -6,6 +6,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.Limits;
 import dev.multipaxos.NodeHealth;
+import dev.multipaxos.NodeStatus;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Timing;
 import dev.multipaxos.runtime.host.HostedGroup;
@@ -195,6 +196,14 @@ final class DamagedMember {
     /** {@return whether the failure or the health has one of these texts, in any case} */
     boolean says(String... anyOf) {
         return Stream.of(anyOf).anyMatch(report().toLowerCase(Locale.ROOT)::contains);
+    }
+
+    /** {@return whether the running member leads the application's group} */
+    boolean leads() {
+        NodeStatus status = setup.isHost()
+                ? requireNonNull(requireNonNull(replica()).running()).node().status()
+                : requireNonNull(process).status();
+        return status.isLeader();
     }
 
     boolean hasFailed() {
