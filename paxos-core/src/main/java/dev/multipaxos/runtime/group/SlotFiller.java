@@ -26,15 +26,15 @@ final class SlotFiller implements Deadlines.Task {
     public void onDeadline(long nowNanos) {
         long next = parts.apply().executedUpTo() + 1;
         boolean isUnused = next > parts.replica().knownUpTo();
-        if (next > parts.snapshots().repair().lostVotesSlot()
-                || !isUnused
-                || parts.leadership().leader() == 0) {
+        int leader = parts.leadership().leader();
+        if (next > parts.snapshots().repair().lostVotesSlot() || !isUnused || leader == 0) {
             return;
         }
         if (next != requestedSlot || nowNanos - retryDueNanos >= 0) {
             requestedSlot = next;
             retryDueNanos = nowNanos + retryNanos;
             parts.leadership().send(SessionRefresh.NO_EFFECT, null);
+            parts.forwarder().flush(leader, nowNanos); // By the end of this turn, there may be no leader.
         }
         timer.at(retryDueNanos);
     }
