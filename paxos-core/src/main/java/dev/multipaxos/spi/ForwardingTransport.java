@@ -26,6 +26,16 @@ public class ForwardingTransport implements Transport {
     }
 
     @Override
+    public void checkAddress(String address) throws IOException {
+        delegate.checkAddress(address);
+    }
+
+    @Override
+    public boolean isInProcess() {
+        return delegate.isInProcess();
+    }
+
+    @Override
     public int start(String bind, int frameBytesMax, Receiver receiver) throws IOException {
         return delegate.start(bind, frameBytesMax, receiver);
     }

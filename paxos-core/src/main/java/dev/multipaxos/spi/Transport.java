@@ -120,6 +120,22 @@ public interface Transport extends AutoCloseable {
     default void check() throws IOException {}
 
     /**
+     * Checks that the transport may be used with an address. A member calls this when it starts, for its bind address
+     * and for every address in its settings and its stored membership. The default accepts all addresses.
+     *
+     * @throws IOException if the member must not start, for example because its data would cross a network unprotected
+     */
+    default void checkAddress(String address) throws IOException {}
+
+    /**
+     * {@return whether frames never leave this process; false by default} The members of such a transport are local
+     * whatever their addresses are, so they found a cluster without {@code paxos init}.
+     */
+    default boolean isInProcess() {
+        return false;
+    }
+
+    /**
      * Offers an I/O thread for the node's event loop, which saves thread switches. It is called once, after {@link
      * #start}. The node's tasks are short and never block. After the last one, another thread calls {@link #close}. If
      * that thread delivers more frames of clients than the node can queue, the node runs its event loop within {@link

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.node;
 
+import dev.multipaxos.util.AddressParts;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.ManagedStateMachine;
 import dev.multipaxos.Member;
@@ -12,7 +13,6 @@ import dev.multipaxos.runtime.execution.MachineLayers;
 import dev.multipaxos.runtime.execution.Stateless;
 import dev.multipaxos.runtime.group.GroupStart;
 import dev.multipaxos.runtime.group.Wiring;
-import dev.multipaxos.runtime.peer.Address;
 import dev.multipaxos.runtime.startup.ClusterDiscovery;
 import dev.multipaxos.runtime.startup.ClusterJoin;
 import dev.multipaxos.runtime.startup.EarlyTransport;
@@ -157,8 +157,8 @@ public final class NodeStart {
     /** Returns why other members cannot reach a node at its bind address, or an empty string if no problem is known. */
     static String unreachable(int node, String bind, Membership membership) {
         List<Member> elsewhere = new ArrayList<>(membership.members());
-        elsewhere.removeIf(member -> member.id() == node || Address.isLoopback(member.address()));
-        return elsewhere.isEmpty() || !Address.isLoopback(bind)
+        elsewhere.removeIf(member -> member.id() == node || AddressParts.isLoopback(member.address()));
+        return elsewhere.isEmpty() || !AddressParts.isLoopback(bind)
                 ? ""
                 : "node " + node + " listens on " + bind + ", where only its own machine can reach it, but members "
                         + elsewhere
@@ -169,8 +169,8 @@ public final class NodeStart {
     /** Returns why other members cannot reach a node at its advertised address; empty if no problem is known. */
     static String unreachable(String address, List<String> seeds) {
         List<String> elsewhere =
-                seeds.stream().filter(seed -> !Address.isLoopback(seed)).toList();
-        return elsewhere.isEmpty() || !Address.isLoopback(address)
+                seeds.stream().filter(seed -> !AddressParts.isLoopback(seed)).toList();
+        return elsewhere.isEmpty() || !AddressParts.isLoopback(address)
                 ? ""
                 : "this node advertises the address " + address + ", where only its own machine can reach it, but "
                         + elsewhere

@@ -26,11 +26,6 @@ public final class Address {
         return (LOOPBACK_NAMES.contains(parts.host()) ? LOOPBACK : parts.host()) + ":" + port;
     }
 
-    /** {@return whether the host is written as a loopback address} Names are not resolved. */
-    public static boolean isLoopback(String text) {
-        return plain(text).startsWith("127.");
-    }
-
     /**
      * Validates an address. Port 0 is allowed.
      *

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.peer;
 
+import dev.multipaxos.util.AddressParts;
 import dev.multipaxos.Member;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.config.JoinConfig;
@@ -37,7 +38,7 @@ public final class LoopbackSpellings extends ForwardingTransport {
         }
         Map<String, String> spellings = new HashMap<>();
         for (String address : configured) {
-            if (Address.isLoopback(address) && !isIpv4Loopback(address)) {
+            if (AddressParts.isLoopback(address) && !isIpv4Loopback(address)) {
                 spellings.put(Address.plain(address), address.strip());
             }
         }
