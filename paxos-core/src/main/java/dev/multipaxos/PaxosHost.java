@@ -48,9 +48,11 @@ public final class PaxosHost implements AutoCloseable {
     private final Duration callDeadline;
     private final Limits limits;
     private final String address;
+    private final Transport transport;
 
     private PaxosHost(HostSettings settings) {
         this.address = settings.options().address();
+        this.transport = settings.options().transport();
         this.launcher = HostRuntime.launch(settings);
         this.runtime = launcher.runtime();
         this.types = settings.types();
@@ -328,6 +330,11 @@ public final class PaxosHost implements AutoCloseable {
      */
     public String address() {
         return address;
+    }
+
+    /** {@return the transport that the builder was given} It belongs to the host, so do not send on it or close it. */
+    public Transport transport() {
+        return transport;
     }
 
     /**

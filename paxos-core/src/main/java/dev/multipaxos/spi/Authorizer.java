@@ -1,9 +1,10 @@
 package dev.multipaxos.spi;
 
 /**
- * Decides which actions a client may perform after its connection has been accepted. The members, and the application
- * code that runs inside them, may perform every action. If a member connects as a client, it needs permission like any
- * client, except to read a status, to look up a group, and for the upkeep of ranges.
+ * Decides which actions a client may perform after its connection has been accepted, in place of the {@linkplain
+ * Caller#client default permissions}. The members, and the application code that runs inside them, may perform every
+ * action. If a member connects as a client, it needs permission like any client, except to read a status, to look up a
+ * group, and for the upkeep of ranges.
  *
  * <p>All members should use the same rules, because different members authorize different requests. The leader
  * authorizes commands and membership changes, whereas a query is authorized by the member that serves it.
@@ -27,8 +28,9 @@ public interface Authorizer {
          */
         CHANGE_MEMBERS,
         /**
-         * Perform administrative operations: read a member's status, transfer leadership, take snapshots, and download
-         * the entire state and the log. A caller with a member's certificate may always read the status.
+         * Perform administrative operations: read a member's status, transfer leadership, take snapshots, found the
+         * cluster, use the change feed, and download the entire state and the log. A caller with a member's credentials
+         * may always read the status.
          */
         OPERATE
     }
@@ -36,9 +38,10 @@ public interface Authorizer {
     /**
      * Checks whether a client may perform an action.
      *
-     * @param client the name in the client's certificate. If the caller presented a member's certificate, the name is
-     *     {@code node/} followed by the node id, DNS name or SPIFFE id; no client's name has this prefix. The name is
-     *     empty if the client presented no certificate, or if the transport does not identify clients
+     * @param client the name in the client's token or certificate. If the caller presented the secret, the name is
+     *     {@code node/member}. With a member's certificate, it is {@code node/} followed by the node id, DNS name or
+     *     SPIFFE id. No client's name has this prefix. The name is empty if the client does not use TLS, or if the
+     *     transport does not identify clients
      * @param action the requested action
      * @return whether the action is permitted
      */

@@ -20,6 +20,11 @@ public class ForwardingTransport implements Transport {
         this.delegate = Objects.requireNonNull(delegate, "delegate");
     }
 
+    /** {@return the transport inside all wrappers of this class; the argument itself if it is no such wrapper} */
+    public static Transport unwrap(Transport transport) {
+        return transport instanceof ForwardingTransport wrapper ? unwrap(wrapper.delegate) : transport;
+    }
+
     @Override
     public void check() throws IOException {
         delegate.check();

@@ -14,7 +14,6 @@ import dev.multipaxos.transport.netty.HostClient;
 import dev.multipaxos.transport.netty.NettyOptions;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
-import dev.multipaxos.transport.netty.Tls;
 import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.client.DiscoveryResponse;
 import java.io.IOException;
@@ -32,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param timeout how long to wait for a response
  * @param snapshotTimeout how long to wait for a snapshot that makes no progress
  * @param selected the setting that selects a group: a name for hosts, or an id for nodes; null if there is none
- * @param tls the client certificate and the trusted authorities; null for plain TCP
+ * @param protection the credentials, or the choice of plaintext
  */
 record Cluster(
         List<String> addresses,
@@ -40,7 +39,7 @@ record Cluster(
         Duration timeout,
         Duration snapshotTimeout,
         @Nullable Setting selected,
-        @Nullable Tls tls) {
+        Protection protection) {
 
     /**
      * The largest frame size that a member can be configured with. The tool uses this size so that it accepts any
@@ -100,8 +99,9 @@ record Cluster(
                 .deadline(timeout)
                 .connectDeadline(connectDeadline())
                 .nativeEpoll(false); // Native epoll would only slow down startup.
+        protection.configure(builder::tls, builder::insecure);
         try {
-            return (tls == null ? builder : builder.tls(tls)).start();
+            return builder.start();
         } catch (PaxosException.InvalidConfiguration e) {
             throw new CommandFailed(CommandFailed.USAGE, String.valueOf(e.getMessage()));
         }
@@ -125,7 +125,8 @@ record Cluster(
                 .deadline(timeout)
                 .connectDeadline(connectDeadline())
                 .nativeEpoll(false);
-        try (HostClient client = (tls == null ? builder : builder.tls(tls)).start()) {
+        protection.configure(builder::tls, builder::insecure);
+        try (HostClient client = builder.start()) {
             return task.apply(client.group(name, Codec.bytes(), Codec.bytes()).changeFeed());
         }
     }
@@ -163,8 +164,8 @@ record Cluster(
                 || ErrorCode.DENIED.isAttachedTo(failure)) {
             return "";
         }
-        return tls == null && ErrorCode.TLS.isAttachedTo(failure)
-                ? "\nSpecify a client certificate with --certificate, --key and --trust"
+        return protection.tls() == null && ErrorCode.TLS.isAttachedTo(failure)
+                ? "\nTo connect with TLS, " + Protection.HOW_TO_GIVE_CREDENTIALS
                 : "\nStart a member, or specify the members' addresses with --at";
     }
 
@@ -190,7 +191,7 @@ record Cluster(
                 // here, so that the request ends within the timeout.
                 .withHandshakeDeadline(half())
                 .withNativeEpoll(false);
-        return tls == null ? NettyTransport.tcp(options) : NettyTransport.tls(tls, options);
+        return protection.transport(options);
     }
 
     private Operator operator(NettyTransport transport) {

@@ -82,13 +82,16 @@ final class Connection {
         Setting.putOption(settings, GROUP, group);
         Setting wait = settings.get(TIMEOUT);
         Setting members = settings.get(AT);
+        List<String> addresses = addresses(members);
+        Protection protection = tls.over(settings, KeySource.TOKEN, KeySource.SECRET);
+        protection.check(addresses);
         return new Cluster(
-                addresses(members),
+                addresses,
                 members == null ? "--" + AT : members.place(),
                 wait == null ? DEFAULT_TIMEOUT : wait.duration(),
                 wait == null ? DEFAULT_SNAPSHOT_TIMEOUT : wait.duration(),
                 settings.get(GROUP),
-                tls.over(settings));
+                protection);
     }
 
     private static @Nullable Setting ofVariable() {

@@ -16,6 +16,7 @@ import picocli.CommandLine.Command;
             TransferCommand.class,
             SnapshotCommand.class,
             CursorsCommand.class,
+            TokenCommand.class,
             RotateKeysCommand.class,
             BackupCommand.class,
             RestoreCommand.class,

@@ -172,7 +172,8 @@ final class RangesCommand {
         Ranges.Builder builder = Ranges.builder()
                 .servers(cluster.addresses().toArray(String[]::new))
                 .deadline(cluster.timeout());
-        return (cluster.tls() == null ? builder : builder.tls(cluster.tls())).start();
+        cluster.protection().configure(builder::tls, builder::insecure);
+        return builder.start();
     }
 
     private static Consumer<RangesBackup.Progress> progress(Output output) {

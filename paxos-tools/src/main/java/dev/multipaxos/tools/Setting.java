@@ -92,6 +92,14 @@ record Setting(String value, String place, Path directory) {
         return Integer.parseInt(value);
     }
 
+    /** {@return the value as a flag} */
+    boolean isTrue() {
+        if (!value.matches("(?i)true|false")) {
+            throw wrong("is neither true nor false");
+        }
+        return Boolean.parseBoolean(value);
+    }
+
     boolean isPositive() {
         try {
             return Integer.parseInt(value) > 0;

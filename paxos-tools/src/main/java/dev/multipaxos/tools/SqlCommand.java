@@ -14,7 +14,6 @@ import dev.multipaxos.sql.session.RemoteEndpoint;
 import dev.multipaxos.sql.session.Sessions;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.transport.netty.PaxosClient;
-import dev.multipaxos.transport.netty.Tls;
 import java.io.ByteArrayInputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -103,10 +102,12 @@ public final class SqlCommand implements Callable<Integer> {
                             + " standard input");
         }
         String[] addresses = servers.strip().split("\\s*,\\s*", -1);
-        Tls tls = tls();
+        Protection protection = protection(KeySource.TOKEN, KeySource.SECRET);
+        protection.check(List.of(addresses));
         PaxosClient.Builder<Request, Reply> settings =
                 PaxosClient.builder(SqlCodec.REQUESTS, SqlCodec.RESULTS).servers(addresses);
-        try (PaxosClient<Request, Reply> client = (tls == null ? settings : settings.tls(tls)).start();
+        protection.configure(settings::tls, settings::insecure);
+        try (PaxosClient<Request, Reply> client = settings.start();
                 SqlShell shell = new SqlShell(
                         new Sessions(new RemoteEndpoint(client)),
                         csv ? SqlRowFormat.CSV : SqlRowFormat.TABLE,
@@ -124,14 +125,13 @@ public final class SqlCommand implements Callable<Integer> {
         }
     }
 
-    /** {@return the TLS settings; null for plain TCP} */
-    @Nullable
-    Tls tls() {
+    /** {@return the choice of the options, or else of the first of these environment variables that is set} */
+    Protection protection(KeySource... variables) {
         if (tlsOptions.mixesKeyStoreAndPem()) {
             throw new CommandFailed(
                     USAGE, "TLS needs either --certificate, --key and --trust, or --key-store and --password-file");
         }
-        return tlsOptions.over(Map.of());
+        return tlsOptions.over(Map.of(), variables);
     }
 
     /** Creates the command line. If the input is a terminal, the shell prompts, and continues after errors. */

@@ -1,9 +1,10 @@
 package dev.multipaxos.tools;
 
+import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.sql.SqlDatabase;
-import dev.multipaxos.transport.netty.NettyTransport;
+import dev.multipaxos.transport.netty.NettyOptions;
 import dev.multipaxos.transport.netty.Tls;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -59,6 +60,13 @@ final class SqlServeCommand implements Callable<Integer> {
             description = "For TLS: patterns for the clients' DNS names or SPIFFE ids.")
     private String[] clientNames = {};
 
+    @Option(
+            names = "--operators",
+            paramLabel = "NAME",
+            split = ",",
+            description = "For TLS: the clients that may also change the members and take backups.")
+    private String[] operators = {};
+
     @ParentCommand
     private SqlCommand sql;
 
@@ -75,7 +83,8 @@ final class SqlServeCommand implements Callable<Integer> {
             throw new ParameterException(spec.commandLine(), "specify this member's id with --node");
         }
         int id = node != null ? node : membership.members().get(0).id();
-        Tls tls = tls();
+        Protection protection = protection();
+        protection.check(membership.members().stream().map(Member::address).toList());
         PrintWriter out = spec.commandLine().getOut();
         BlockingQueue<Throwable> failures = new LinkedBlockingQueue<>();
         NodeListener listener = new NodeListener() {
@@ -86,7 +95,7 @@ final class SqlServeCommand implements Callable<Integer> {
         };
         try (SqlDatabase database = SqlDatabase.builder(directory)
                 .member(id, membership)
-                .node(settings -> settings.transport(tls == null ? NettyTransport.tcp() : NettyTransport.tls(tls)))
+                .node(settings -> settings.transport(protection.transport(NettyOptions.defaults())))
                 .node(settings -> settings.listener(listener))
                 .start()) {
             Runtime.getRuntime().addShutdownHook(new Thread(database::close, "sql-shutdown"));
@@ -102,19 +111,25 @@ final class SqlServeCommand implements Callable<Integer> {
         return 0;
     }
 
-    private @Nullable Tls tls() {
-        Tls tls = sql.tls();
-        if (clientNames.length == 0) {
-            return tls;
+    private Protection protection() {
+        Protection chosen = sql.protection(KeySource.SECRET);
+        Tls tls = chosen.tls();
+        if (clientNames.length == 0 && operators.length == 0) {
+            return chosen;
         } else if (tls == null) {
             throw new ParameterException(
                     spec.commandLine(),
                     "TLS needs either --certificate, --key and --trust, or --key-store and --password-file");
         }
         try {
-            return tls.withClients(Stream.of(clientNames).map(String::strip).toArray(String[]::new));
+            Tls withClients = clientNames.length == 0 ? tls : tls.withClients(stripped(clientNames));
+            return new Protection(withClients.withOperators(stripped(operators)), false);
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), e.getMessage(), e);
         }
+    }
+
+    private static String[] stripped(String[] names) {
+        return Stream.of(names).map(String::strip).toArray(String[]::new);
     }
 }

@@ -7,12 +7,15 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
-/** The options for TLS. */
+/** The options that choose a secret, a token, a certificate or plaintext. */
 final class TlsOptions {
     private static final String CERTIFICATE = "certificate";
     private static final String KEY = "key";
@@ -21,8 +24,35 @@ final class TlsOptions {
     private static final String PASSWORD_FILE = "password-file";
     private static final String MEMBER_NAMES = "member-names";
 
+    private static final String INSECURE = "insecure";
+    private static final List<String> OF_CERTIFICATE =
+            List.of(CERTIFICATE, KEY, TRUST, KEY_STORE, PASSWORD_FILE, MEMBER_NAMES);
+    private static final List<String> INSTEAD_OF_CERTIFICATE =
+            List.of(KeySource.SECRET.option, KeySource.TOKEN.option, INSECURE);
+
     /** The names of these options in a settings file. */
-    static final Set<String> NAMES = Set.of(CERTIFICATE, KEY, TRUST, KEY_STORE, PASSWORD_FILE, MEMBER_NAMES);
+    static final Set<String> NAMES = Stream.concat(OF_CERTIFICATE.stream(), INSTEAD_OF_CERTIFICATE.stream())
+            .collect(Collectors.toUnmodifiableSet());
+
+    @Option(
+            names = "--secret-file",
+            paramLabel = "FILE",
+            scope = ScopeType.INHERIT,
+            description = "a file with the cluster's secret; the default is the environment variable PAXOS_SECRET")
+    private @Nullable String secretFile;
+
+    @Option(
+            names = "--token-file",
+            paramLabel = "FILE",
+            scope = ScopeType.INHERIT,
+            description = "a file with a token; the default is the environment variable PAXOS_TOKEN")
+    private @Nullable String tokenFile;
+
+    @Option(
+            names = "--" + INSECURE,
+            scope = ScopeType.INHERIT,
+            description = "use plaintext, also to addresses other than loopback")
+    private boolean insecure;
 
     @Option(
             names = "--" + CERTIFICATE,
@@ -67,23 +97,63 @@ final class TlsOptions {
     private @Nullable List<String> memberNames;
 
     /**
-     * {@return the TLS settings; null for plain TCP} Throws {@link CommandFailed} if a setting is invalid.
+     * {@return the choice of the command line, or else of the settings file, or else of the environment} Throws {@link
+     * CommandFailed} if a setting is invalid.
      *
-     * @param file the contents of a settings file, which these options override
+     * @param file the contents of a settings file
+     * @param variables the environment variables to consider, in this order
      */
-    @Nullable
-    Tls over(Map<String, Setting> file) {
-        Map<String, Setting> settings = new HashMap<>(file);
-        // A key store or certificate on the command line replaces all TLS files that the settings file names.
-        if (keyStore != null || certificate != null) {
-            settings.keySet().removeAll(Set.of(CERTIFICATE, KEY, TRUST, KEY_STORE, PASSWORD_FILE));
+    Protection over(Map<String, Setting> file, KeySource... variables) {
+        Map<String, Setting> settings = merge(file);
+        List<Setting> choices = Stream.concat(
+                        INSTEAD_OF_CERTIFICATE.stream().map(settings::get).filter(Objects::nonNull),
+                        OF_CERTIFICATE.stream()
+                                .map(settings::get)
+                                .filter(Objects::nonNull)
+                                .limit(1))
+                .toList();
+        if (choices.size() > 1) {
+            throw new CommandFailed(
+                    CommandFailed.USAGE,
+                    choices.get(0).place() + " and " + choices.get(1).place() + " exclude each other: remove one");
         }
+        for (KeySource source : KeySource.values()) {
+            Setting named = settings.get(source.option);
+            if (named != null) {
+                return new Protection(source.fromFile(named), false);
+            }
+        }
+        Tls tls = choices.isEmpty()
+                ? Stream.of(variables)
+                        .map(KeySource::fromEnvironment)
+                        .filter(Objects::nonNull)
+                        .findFirst()
+                        .orElse(null)
+                : certificate(settings);
+        return new Protection(tls, settings.containsKey(INSECURE));
+    }
+
+    private Map<String, Setting> merge(Map<String, Setting> file) {
+        Map<String, Setting> settings = new HashMap<>(file);
+        settings.computeIfPresent(INSECURE, (_, flag) -> flag.isTrue() ? flag : null);
+        if (secretFile != null || tokenFile != null || insecure) {
+            settings.keySet().removeAll(NAMES);
+        } else if (keyStore != null || certificate != null) {
+            settings.keySet().removeIf(name -> NAMES.contains(name) && !name.equals(MEMBER_NAMES));
+        }
+        Setting.putOption(settings, KeySource.SECRET.option, secretFile);
+        Setting.putOption(settings, KeySource.TOKEN.option, tokenFile);
+        Setting.putOption(settings, INSECURE, insecure ? "true" : null);
         Setting.putOption(settings, CERTIFICATE, certificate);
         Setting.putOption(settings, KEY, key);
         Setting.putOption(settings, TRUST, trust);
         Setting.putOption(settings, KEY_STORE, keyStore);
         Setting.putOption(settings, PASSWORD_FILE, passwordFile);
         Setting.putOption(settings, MEMBER_NAMES, memberNames == null ? null : String.join(",", memberNames));
+        return settings;
+    }
+
+    private static @Nullable Tls certificate(Map<String, Setting> settings) {
         Tls files = tlsFiles(settings);
         Setting names = settings.get(MEMBER_NAMES);
         if (files == null || names == null) {

@@ -81,7 +81,7 @@ public final class RangeServer implements AutoCloseable {
         private static final int VALUE_BYTES_MIN = 1 << 20;
 
         private final PaxosHost.Builder host;
-        private final HostClient.Builder client = HostClient.builder();
+        private @Nullable Tls tls;
         private IntervalClock clock = IntervalClock.hybrid();
         private @Nullable Integer replicas;
         private long splitBytes = 64 << 20;
@@ -156,14 +156,12 @@ public final class RangeServer implements AutoCloseable {
         }
 
         /**
-         * Sets the TLS configuration for the server's own requests, which it sends to the hosts as a client. With the
-         * member's certificate, these requests need no permission. With a client's certificate, an authorizer must
-         * permit that client to propose and to read.
-         *
-         * @param tls normally the configuration of the host's transport
+         * Sets other credentials for the server's own requests, which it sends to the hosts as a client. By default,
+         * they {@linkplain HostClient.Builder#asMember follow the host's transport}, and need no permission. With a
+         * client's credentials, an authorizer must permit that client to propose and to read.
          */
         public Builder tls(Tls tls) {
-            client.tls(tls);
+            this.tls = Objects.requireNonNull(tls, "tls");
             return this;
         }
 
@@ -242,7 +240,8 @@ public final class RangeServer implements AutoCloseable {
             HostGroups groups;
             try {
                 checkLimits(started.limits());
-                groups = new HostGroups(client.servers(started.address()).start());
+                HostClient.Builder client = HostClient.builder().servers(started.address());
+                groups = new HostGroups((tls == null ? client.asMember(started) : client.tls(tls)).start());
             } catch (RuntimeException e) {
                 started.close();
                 throw e;

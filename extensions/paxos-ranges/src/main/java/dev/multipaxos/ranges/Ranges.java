@@ -492,12 +492,18 @@ public final class Ranges implements AutoCloseable {
         }
 
         /**
-         * Enables TLS, which is off by default.
+         * Enables TLS. A client with neither TLS nor {@link #insecure} connects only to loopback addresses.
          *
-         * @param tls the client's identity and trusted certificates
+         * @param tls the client's {@linkplain Tls#token token} or certificate
          */
         public Builder tls(Tls tls) {
             hosts.tls(tls);
+            return this;
+        }
+
+        /** Allows plaintext connections to any address, for hosts that use {@code NettyTransport.insecure()}. */
+        public Builder insecure() {
+            hosts.insecure();
             return this;
         }
 

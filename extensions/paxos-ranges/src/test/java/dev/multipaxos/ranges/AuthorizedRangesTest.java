@@ -15,6 +15,7 @@ import dev.multipaxos.fixtures.CertificateAuthority;
 import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.spi.Authorizer;
+import dev.multipaxos.spi.ForwardingTransport;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.HostClient;
 import dev.multipaxos.transport.netty.NettyTransport;
@@ -102,6 +103,23 @@ class AuthorizedRangesTest {
         try (RangeServer server =
                         RangeServer.on(host()).tls(member).splitBytes(16 << 10).start();
                 Ranges billing = connect("billing")) {
+            overfill(billing);
+
+            await("the range has split", () -> billing.status().size() > 1);
+            assertThat(failedWork(server)).isEmpty();
+        }
+    }
+
+    @Test
+    void the_own_client_of_a_server_uses_the_secret_of_a_wrapped_transport() {
+        Tls secret = Tls.secret("s".repeat(32));
+        PaxosHost.Builder host = host().transport(new ForwardingTransport(NettyTransport.tls(secret)));
+        try (RangeServer server = RangeServer.on(host).splitBytes(16 << 10).start();
+                Ranges billing = Ranges.builder()
+                        .servers(address)
+                        .tls(Tls.token(secret.clientToken("billing")))
+                        .deadline(Servers.LONG)
+                        .start()) {
             overfill(billing);
 
             await("the range has split", () -> billing.status().size() > 1);

@@ -23,6 +23,7 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,6 +66,11 @@ public final class PaxosSettings {
     public static PaxosSettings load(Path file) throws IOException {
         PropertiesFile read = PropertiesFile.read(file);
         return new PaxosSettings(Values.of(read.values(), read.lostBackslash()));
+    }
+
+    /** {@return the keys of all settings, such as {@code multipaxos.tls.secret}} Use them to query a secret store. */
+    public static List<String> keys() {
+        return Keys.ALL.stream().map(key -> Keys.PREFIX + key).toList();
     }
 
     /** {@return the settings of both sources; for a key that both have, the value comes from the overrides} */
@@ -202,23 +208,62 @@ public final class PaxosSettings {
 
     private NettyTransport transport() {
         NettyOptions options = values.apply(NettyOptions.defaults(), Keys.TRANSPORT);
-        NettyTransport transport =
-                values.hasPrefix("tls.") ? NettyTransport.tls(tls(), options) : NettyTransport.tcp(options);
-        return authorizer == null ? transport : transport.withAuthorizer(authorizer);
+        boolean isInsecure = values.get("transport.insecure", Parsers::flag).orElse(false);
+        NettyTransport transport;
+        if (!values.hasPrefix("tls.")) {
+            transport = isInsecure ? NettyTransport.insecure(options) : NettyTransport.tcp(options);
+        } else if (isInsecure) {
+            throw Values.invalid("transport.insecure", "cannot be true together with the settings multipaxos.tls.*");
+        } else {
+            transport = NettyTransport.tls(tls(), options);
+        }
+        if (authorizer == null) {
+            return transport;
+        }
+        values.forbid("an Authorizer, which alone decides what clients may do", "tls.operators");
+        return transport.withAuthorizer(authorizer);
     }
 
     private Tls tls() {
+        Tls tls = values.has("tls.secret") ? secret() : certificate();
+        return values.get("tls.operators", text -> tls.withOperators(Parsers.list(text)))
+                .orElse(tls)
+                .withPlainToo(values.get("tls.plain-too", Parsers::flag).orElse(false));
+    }
+
+    private Tls secret() {
+        values.forbid(
+                "multipaxos.tls.secret",
+                "tls.certificates",
+                "tls.key",
+                "tls.authorities",
+                "tls.key-store",
+                "tls.key-store-password",
+                "tls.members",
+                "tls.clients");
+        String secret = values.require("tls.secret");
+        try {
+            return Tls.secret(secret);
+        } catch (IllegalArgumentException e) { // The parsers of Values would show the text.
+            throw Values.invalid("tls.secret", "is invalid: " + e.getMessage());
+        }
+    }
+
+    private Tls certificate() {
         Tls tls;
         if (values.hasPrefix("tls.key-store")) {
             values.forbid("a key store", "tls.certificates", "tls.key", "tls.authorities");
             tls = Tls.keyStore(values.path("tls.key-store"), values.require("tls.key-store-password"));
-        } else {
+        } else if (Stream.of("tls.certificates", "tls.key", "tls.authorities", "tls.members", "tls.clients")
+                .anyMatch(values::has)) {
             tls = Tls.pem(values.path("tls.certificates"), values.path("tls.key"), values.path("tls.authorities"));
+        } else {
+            throw Values.invalid(
+                    "tls.secret", "must be set, or multipaxos.tls.certificates, or multipaxos.tls.key-store");
         }
         Tls withMembers = values.get("tls.members", text -> tls.withMembers(Parsers.list(text)))
                 .orElse(tls);
         return values.get("tls.clients", text -> withMembers.withClients(Parsers.list(text)))
-                .orElse(withMembers)
-                .withPlainToo(values.get("tls.plain-too", Parsers::flag).orElse(false));
+                .orElse(withMembers);
     }
 }

@@ -176,7 +176,7 @@ final class Values {
         return '"' + require(key).replaceAll("[\\p{Cc}\\p{Cf}]", "?") + '"';
     }
 
-    private static InvalidConfiguration invalid(String key, String problem) {
+    static InvalidConfiguration invalid(String key, String problem) {
         return new InvalidConfiguration(List.of(Keys.PREFIX + key + " " + problem));
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.multipaxos.Codec;
+import dev.multipaxos.GroupType;
 import dev.multipaxos.PaxosHost;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.fixtures.CertificateAuthority;
@@ -146,6 +147,45 @@ class PaxosSettingsTest {
         assertRejected("multipaxos.addresses", "127.0.0.1:7001", "multipaxos.addresses cannot be used");
         assertRejected("multipaxos.tls.members", "a.test", "multipaxos.tls.certificates must be set");
         assertRejected("multipaxos.seeds", "127.0.0.1:7002", "multipaxos.members cannot be used");
+    }
+
+    @Test
+    void aMissingEmptyOrBadSecretNeverTurnsProtectionOff() {
+        assertRejected("MULTIPAXOS_TLS_SECRET", "", "is empty");
+        assertRejected("multipaxos.tls.operators", "ann", "multipaxos.tls.secret must be set");
+        assertThatThrownBy(() -> host(Map.of("MULTIPAXOS_TLS_SECRET", "hunter2")))
+                .hasMessageContaining("multipaxos.tls.secret is invalid: the secret is too short")
+                .hasMessageNotContaining("hunter2");
+        assertThatThrownBy(() ->
+                        host(Map.of("MULTIPAXOS_TLS_SECRET", "s".repeat(32), "MULTIPAXOS_TRANSPORT_INSECURE", "true")))
+                .hasMessageContaining("multipaxos.transport.insecure cannot be true");
+    }
+
+    @Test
+    void aMemberListensBeyondLoopbackOnlyWithASecretOrByChoice(@TempDir Path directory) {
+        Map<String, String> open = Map.of("MULTIPAXOS_BIND", "0.0.0.0:0", "MULTIPAXOS_DIRECTORY", directory.toString());
+        host(Map.of("MULTIPAXOS_BIND", "127.0.0.1:0", "MULTIPAXOS_DIRECTORY", directory.toString()))
+                .start()
+                .close();
+
+        assertThatThrownBy(host(open)::start).hasMessageContaining("multipaxos.tls.secret");
+        assertThatThrownBy(host(open, Map.of("MULTIPAXOS_TRANSPORT_INSECURE", "false"))::start)
+                .hasMessageContaining("not a loopback");
+        host(open, Map.of("MULTIPAXOS_TRANSPORT_INSECURE", "true")).start().close();
+        host(open, Map.of("MULTIPAXOS_TLS_SECRET", "s".repeat(32) + "\n"))
+                .start()
+                .close();
+    }
+
+    @SafeVarargs
+    private static PaxosHost.Builder host(Map<String, String>... sources) {
+        PaxosSettings settings =
+                PaxosSettings.from(Map.of("multipaxos.id", "1", "multipaxos.members", "1=127.0.0.1:7001"));
+        for (Map<String, String> source : sources) {
+            settings = settings.overriddenBy(PaxosSettings.from(source));
+        }
+        return settings.configure(PaxosHost.builder())
+                .types(GroupType.of("counter", _ -> new Counter(), Codec.int64(), Codec.int64()));
     }
 
     @Test

@@ -2,7 +2,10 @@ package dev.multipaxos.spring;
 
 import dev.multipaxos.PaxosException.InvalidConfiguration;
 import dev.multipaxos.settings.PaxosSettings;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -12,13 +15,16 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.core.env.CompositePropertySource;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.PropertySource;
 
 /**
  * The {@code multipaxos.*} properties in Spring's property sources. The first source that has a key supplies its value,
- * or all elements of its list. An empty value means that the key is not set. Methods take keys without the prefix.
+ * or all elements of its list. An empty value means that the key is not set, except for the secret. Methods take keys
+ * without the prefix.
  */
 final class EnvironmentSettings {
     static final String PREFIX = "multipaxos.";
@@ -27,9 +33,12 @@ final class EnvironmentSettings {
     static final List<String> STARTER_KEYS =
             List.of("enabled", "store.directory", "store.families", "store.memory-bytes");
 
+    private static final String SECRET = normalize(PREFIX + "tls.secret");
+    private static final String PASSWORD = normalize(PREFIX + "tls.key-store-password");
+
     /** Matches {@code name[0]}, and {@code NAME_0} or {@code NAME_0_} for the keys that take a list. */
     private static final Pattern ELEMENT = Pattern.compile(
-            "(?i)(.*)(?:\\[(\\d{1,9})]|(?<=addresses|members|seeds|zones|clients|families)_(\\d{1,9})_?)");
+            "(?i)(.*)(?:\\[(\\d{1,9})]|(?<=addresses|members|seeds|zones|clients|operators|secret|families)_(\\d{1,9})_?)");
 
     /** A property, with its name as it was written and its placeholders unresolved. */
     private record Property(String name, String text) {}
@@ -39,16 +48,37 @@ final class EnvironmentSettings {
 
     EnvironmentSettings(ConfigurableEnvironment environment) {
         this.environment = environment;
-        for (PropertySource<?> source : environment.getPropertySources()) {
-            if (source instanceof EnumerablePropertySource<?> enumerable) {
-                add(enumerable);
-            }
-        }
+        environment.getPropertySources().forEach(this::add);
     }
 
-    private void add(EnumerablePropertySource<?> source) {
-        Map<String, TreeMap<Integer, String>> lists = new HashMap<>();
-        for (String written : source.getPropertyNames()) {
+    /** {@return the names that a source lists, and the known keys that it has} Many secret stores list nothing. */
+    private static List<String> names(PropertySource<?> source) {
+        List<String> names = new ArrayList<>();
+        if (source instanceof EnumerablePropertySource<?> enumerable) {
+            names.addAll(Arrays.asList(enumerable.getPropertyNames()));
+        }
+        List<String> keys = new ArrayList<>(PaxosSettings.keys());
+        STARTER_KEYS.forEach(key -> keys.add(PREFIX + key));
+        for (String key : keys) {
+            if (source.getProperty(key) != null) {
+                names.add(key);
+            }
+            for (int index = 0; source.getProperty(key + "[" + index + "]") != null; index++) {
+                names.add(key + "[" + index + "]");
+            }
+        }
+        return names;
+    }
+
+    private void add(PropertySource<?> source) {
+        if (source instanceof CompositePropertySource composite) { // It cannot list its keys if one part cannot.
+            composite.getPropertySources().forEach(this::add);
+            return;
+        } else if (ConfigurationPropertySources.isAttachedConfigurationPropertySource(source)) {
+            return; // This view of all other sources would merge their lists.
+        }
+        Map<String, TreeMap<Integer, String>> lists = new LinkedHashMap<>();
+        for (String written : names(source)) {
             String name = written.replaceFirst("^(\\x{FEFF}|\\xEF\\xBB\\xBF)", "");
             if (name.matches("(?i)multipaxos[._].*")) {
                 Object value = source.getProperty(written);
@@ -74,7 +104,8 @@ final class EnvironmentSettings {
         return new Property(
                 name,
                 elements.values().stream()
-                        .filter(text -> !environment.resolvePlaceholders(text).isBlank())
+                        .filter(text ->
+                                !resolve(new Property(name, text), false).isBlank())
                         .collect(Collectors.joining(",")));
     }
 
@@ -94,7 +125,9 @@ final class EnvironmentSettings {
         STARTER_KEYS.forEach(key -> remaining.remove(normalize(PREFIX + key)));
         Map<String, String> texts = new HashMap<>();
         remaining.values().forEach(property -> texts.put(property.name(), resolve(property)));
-        texts.values().removeIf(String::isBlank);
+        texts.entrySet()
+                .removeIf(entry ->
+                        entry.getValue().isBlank() && !normalize(entry.getKey()).equals(SECRET));
         for (String name : texts.keySet()) {
             if (name.startsWith(PREFIX + "store.")) {
                 throw new InvalidConfiguration(List.of(name + " is not a setting; the store's settings are "
@@ -107,11 +140,25 @@ final class EnvironmentSettings {
         return PaxosSettings.from(texts);
     }
 
+    /**
+     * Replaces placeholders. An unknown one is an error, except in a password, which may contain <code>${</code> by
+     * chance. A wrong password fails anyway, whereas a placeholder that served as the secret would be easy to guess.
+     */
     private String resolve(Property property) {
+        return resolve(property, !normalize(property.name()).equals(PASSWORD));
+    }
+
+    private String resolve(Property property, boolean isStrict) {
         try {
-            return environment.resolveRequiredPlaceholders(property.text());
-        } catch (IllegalArgumentException e) {
-            throw new InvalidConfiguration(List.of(property.name() + ": " + e.getMessage()));
+            return isStrict
+                    ? environment.resolveRequiredPlaceholders(property.text())
+                    : environment.resolvePlaceholders(property.text());
+        } catch (IllegalArgumentException e) { // Its message has the whole value.
+            boolean isConfidential = List.of(SECRET, PASSWORD).contains(normalize(property.name()));
+            throw new InvalidConfiguration(List.of(property.name()
+                    + (isConfidential
+                            ? " has a placeholder ${…} that cannot be resolved: set the property that it names"
+                            : ": " + e.getMessage())));
         }
     }
 

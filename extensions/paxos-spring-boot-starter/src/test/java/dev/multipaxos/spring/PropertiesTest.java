@@ -14,6 +14,7 @@ import dev.multipaxos.fixtures.CertificateAuthority;
 import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.settings.PaxosSettings;
 import dev.multipaxos.transport.netty.PaxosClient;
+import dev.multipaxos.transport.netty.Tls;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -28,13 +29,19 @@ import java.util.Map;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import javax.sql.DataSource;
+import org.assertj.core.util.Throwables;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.env.YamlPropertySourceLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.core.env.CompositePropertySource;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.core.io.ByteArrayResource;
@@ -64,6 +71,79 @@ class PropertiesTest {
         assertThat(settings.get("tls.members")).contains("a,b");
         assertThat(List.of("seeds", "tls.clients", "zone"))
                 .allMatch(key -> settings.get(key).isEmpty());
+    }
+
+    private static PropertySource<Object> unlisted(Map<String, String> values) {
+        return new PropertySource<>("unlisted") {
+            @Override
+            public @Nullable Object getProperty(String name) {
+                return values.get(name);
+            }
+        };
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSourceThatCannotListItsKeysIsAskedForEachInItsTurn(boolean isComposite) {
+        var store = unlisted(Map.of(
+                "multipaxos.tls.key-store", "store",
+                "multipaxos.zone", "store",
+                "multipaxos.store.directory", "store",
+                "multipaxos.addresses[0]", "x:1",
+                "multipaxos.addresses[1]", "y:1"));
+        var composite = new CompositePropertySource("composite");
+        composite.addPropertySource(store);
+        var environment = new StandardEnvironment();
+        var sources = environment.getPropertySources();
+        sources.addFirst(
+                new MapPropertySource("low", Map.of("multipaxos.addresses", "a:1", "multipaxos.tls.keyStore", "low")));
+        sources.addFirst(isComposite ? composite : store);
+        sources.addFirst(new MapPropertySource("high", Map.of("multipaxos.zone", "high")));
+        ConfigurationPropertySources.attach(environment);
+
+        EnvironmentSettings settings = new EnvironmentSettings(environment);
+
+        assertThat(List.of("tls.key-store", "store.directory", "zone", "addresses"))
+                .map(key -> settings.get(key).orElse(""))
+                .containsExactly("store", "store", "high", "x:1,y:1");
+    }
+
+    @Test
+    void aPasswordMayContainWhatLooksLikeAPlaceholder() throws IOException {
+        String yaml = "multipaxos.tls.key-store-password: ${STORE_PASSWORD}";
+        EnvironmentSettings settings = read(Map.of("STORE_PASSWORD", "pa${ss}word"), yaml);
+        assertThat(settings.get("tls.key-store-password")).contains("pa${ss}word");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "${UNDEFINED:}", "hunter2", "hunter2-${UNDEFINED}-0123456789abcdefghijklmnopqrstuv"})
+    void aBadSecretFailsTheStartAndIsNotShown(String secret) {
+        oneMember()
+                .withPropertyValues("multipaxos.tls.secret=" + secret)
+                .withBean(Counter.class)
+                .run(context -> {
+                    assertThat(context).getFailure().hasStackTraceContaining("multipaxos.tls.secret");
+                    assertThat(Throwables.getStackTrace(context.getStartupFailure()))
+                            .doesNotContain("hunter2");
+                });
+    }
+
+    @Test
+    void aMemberWithAListOfSecretsServesAClientWithAToken() {
+        String second = "b".repeat(32);
+        oneMember()
+                .withPropertyValues("multipaxos.tls.secret[0]=" + "a".repeat(32), "multipaxos.tls.secret[1]=" + second)
+                .withBean(Counter.class)
+                .run(context -> {
+                    try (var client = PaxosClient.builder(Json.codec(Long.class), Json.codec(Long.class))
+                            .servers("localhost:" + node(context).status().port())
+                            .tls(Tls.token(
+                                    Tls.secret(second + "," + "a".repeat(32)).clientToken("billing")))
+                            .deadline(Duration.ofMinutes(2))
+                            .start()) {
+                        assertThat(client.propose(1L).join()).isEqualTo(1);
+                    }
+                });
     }
 
     @Test

@@ -70,6 +70,11 @@ class SqlDriverTest {
             //127.0.0.1:1?tlsKey=a                             | set tlsCertificate
             //127.0.0.1:1?tlsKey=a&tlsKeyStorePassword=secret  | but not both
             //127.0.0.1:1?tlsKeyStore=nope.p12&tlsKeyStorePassword=secret | nope.p12
+            //127.0.0.1:1?tlsToken=                            | the token is empty
+            //127.0.0.1:1?tlsToken=a&secret                    | the setting after tlsToken
+            //127.0.0.1:1?tlsToken=secret&tlsKey=a             | set only one of
+            //127.0.0.1:1,0.0.0.0:1?password=secret            | 0.0.0.0:1 is not a loopback address
+            //0.0.0.0:1?insecure=false                         | set insecure=true
             """)
     void a_bad_url_is_refused_without_showing_a_password(String rest, String expected) {
         SQLException failure = assertState(
@@ -185,6 +190,20 @@ class SqlDriverTest {
     private String pem(String name) {
         return "tlsCertificate=%1$s/%2$s.pem&tlsKey=%1$s/%2$s.key&tlsAuthorities=%1$s/ca.pem"
                 .formatted(directory, name);
+    }
+
+    @Test
+    void a_cluster_with_a_secret_accepts_a_token_and_the_secret_and_no_url_shows_them() throws SQLException {
+        String secret = "Vn2xq0e6c8mJ+tYw5uHb7rKd/sAz3fGp4LiNoEQ=";
+        String token = Tls.secret(secret).clientToken("app");
+        try (JdbcCluster cluster = new JdbcCluster(directory, 1, () -> NettyTransport.tls(Tls.secret(secret)));
+                Connection writer = cluster.connect(Route.REMOTE, "tlsToken=" + token);
+                Connection reader = cluster.connect(Route.REMOTE, "tlsSecret=" + secret)) {
+            update(writer, "CREATE TABLE t(a); INSERT INTO t VALUES(1)");
+            assertThat(query(reader, "SELECT * FROM t")).isEqualTo("1");
+            assertThat(writer.getMetaData().getURL() + reader.getMetaData().getURL())
+                    .doesNotContain(token, secret);
+        }
     }
 
     @Test

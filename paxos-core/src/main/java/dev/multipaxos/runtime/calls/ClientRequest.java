@@ -7,7 +7,6 @@ import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.spi.Authorizer.Action;
-import dev.multipaxos.spi.Caller;
 import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.wire.client.ClientMessage;
@@ -84,7 +83,7 @@ public abstract class ClientRequest implements ReadTask {
 
     /** {@return why the client lacks a permission; null if it has it} This calls the application's authorizer. */
     final @Nullable Denial denial(Action action) {
-        return from.caller().equals(Caller.ANYBODY) ? null : Permission.refusal(from.caller(), action);
+        return Permission.ordinaryRefusal(from.caller(), action);
     }
 
     /** Returns whether the client has a permission, and otherwise ends the request. */

@@ -161,8 +161,8 @@ public final class ClientService implements Deadlines.Task {
         client.operates = true;
         Consumer<ClientMessage.AdminResponse> reply = response -> ClientOutcomes.reply(mailbox, client.id, response);
         // Members ask each other for their status to find out whether one of them can be stopped.
-        boolean isBetweenMembers = request.isForStatus() && Permission.isMember(client.caller);
-        if (isBetweenMembers || client.caller.equals(Caller.ANYBODY)) {
+        boolean maySee = client.caller.isMember() || client.caller.hasDefaultPermissions();
+        if ((request.isForStatus() && maySee) || client.caller.equals(Caller.ANYBODY)) {
             by.handle(request, reply);
         } else if (requestBudget.enterReserved(0)) {
             check.authorize(() -> Permission.refusal(client.caller, Action.OPERATE), (refusal, leads, known) -> {
@@ -225,7 +225,7 @@ public final class ClientService implements Deadlines.Task {
             return;
         }
         CommandReader commands = new CommandReader(submit.commands());
-        Permitted permitted = client.caller.equals(Caller.ANYBODY) ? null : new Permitted(client.caller);
+        Permitted permitted = client.caller.hasDefaultPermissions() ? null : new Permitted(client.caller);
         intake.add(commands, new Frame(client, submit, commands.count(), permitted, nowNanos), leader);
     }
 

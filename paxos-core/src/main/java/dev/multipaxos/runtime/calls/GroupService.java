@@ -20,7 +20,7 @@ public interface GroupService {
     /**
      * A decoded request of the application or of a client.
      *
-     * @param action the permission that a client needs
+     * @param action the permission that an authorizer is asked for. The default permissions cover every service
      * @param isRead whether the member must be up to date first, as for a linearizable read
      * @param countsAsCall whether a client's request uses the budget of commands, and not that of watches
      * @param server serves the request until the given deadline. Any thread may call it, and its future completes on

@@ -7,6 +7,7 @@ import dev.multipaxos.spi.Caller;
 import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import java.util.List;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -19,14 +20,20 @@ public final class Permission {
     /** The maximum length of an error text, which is sent to the client. */
     private static final int TEXT_CHARS_MAX = 500;
 
-    private static final String MEMBER_PREFIX = "node/";
-    private static final Pattern ID = Pattern.compile("[0-9]{1,9}");
+    private static final Pattern ID = Pattern.compile("node/([0-9]{1,9})");
+
+    private static final String HOW_TO_OPERATE = ", whose default rule requires an operator's token (paxos token"
+            + " --operator), a member's credentials, or a name that the members list in Tls.withOperators";
 
     /** Why a client may not perform an action. */
     public record Denial(ErrorCode code, String text) {
         /** {@return the denial by an authorizer that has returned false} */
         public static Denial of(String problem) {
-            return new Denial(ErrorCode.DENIED, problem + ": denied by the authorizer of this member");
+            return of(problem, "");
+        }
+
+        private static Denial of(String problem, String advice) {
+            return new Denial(ErrorCode.DENIED, problem + ": denied by the authorizer of this member" + advice);
         }
 
         public AdminResponse toResponse(long id) {
@@ -43,13 +50,22 @@ public final class Permission {
         try {
             return caller.authorizer().permits(caller.name(), action)
                     ? null
-                    : Denial.of(who + " may not " + named(action));
+                    : Denial.of(
+                            who + " may not " + named(action), caller.hasDefaultPermissions() ? HOW_TO_OPERATE : "");
         } catch (Throwable thrown) {
             String why = "the authorizer of this member failed for " + who + ": " + ReplacedJar.reason(thrown);
             return new Denial(ErrorCode.OTHER, why.substring(0, Math.min(why.length(), TEXT_CHARS_MAX)));
         } finally {
             InterruptFlag.clear();
         }
+    }
+
+    /**
+     * Like {@link #refusal}, for a request that every client with the default permissions may make: a command, a query,
+     * a status or the change feed.
+     */
+    public static @Nullable Denial ordinaryRefusal(Caller caller, Action action) {
+        return caller.hasDefaultPermissions() ? null : refusal(caller, action);
     }
 
     /**
@@ -73,7 +89,7 @@ public final class Permission {
 
     /** {@return a copy of the caller whose permission checks ask the authorizer about the named group of a host} */
     public static Caller forGroup(Caller caller, String group) {
-        return caller.equals(Caller.ANYBODY)
+        return caller.hasDefaultPermissions()
                 ? caller
                 : new Caller(
                         caller.name(), (client, action) -> caller.authorizer().permits(client, action, group));
@@ -97,14 +113,9 @@ public final class Permission {
         };
     }
 
-    /** {@return whether the caller has the certificate of a member} */
-    public static boolean isMember(Caller caller) {
-        return caller.name().startsWith(MEMBER_PREFIX);
-    }
-
     /** {@return the node id in the caller's certificate; 0 for a client's certificate or a machine certificate} */
     public static int memberId(Caller caller) {
-        String id = isMember(caller) ? caller.name().substring(MEMBER_PREFIX.length()) : "";
-        return ID.matcher(id).matches() ? Integer.parseInt(id) : 0;
+        Matcher id = ID.matcher(caller.name());
+        return id.matches() ? Integer.parseInt(id.group(1)) : 0;
     }
 }

@@ -118,7 +118,7 @@ final class Clients {
         Request request = new Request(frame.length() == 0 ? 0 : idOfCall(ClientCodec.decode(frame)), frame);
         HostedGroup<?, ?, ?> group = groupReconciler.get(routed.group());
         Route route = new Route(connection, routed.group());
-        if (caller.equals(Caller.ANYBODY)) {
+        if (caller.hasDefaultPermissions()) {
             deliver(route, caller, group, request);
             return;
         }
@@ -196,7 +196,7 @@ final class Clients {
     private boolean isHost(Caller caller) {
         int id = Permission.memberId(caller);
         return id == 0
-                ? Permission.isMember(caller)
+                ? caller.isMember()
                 : !host.catalogNode().replica().register().isRemoved(id);
     }
 
@@ -265,9 +265,10 @@ final class Clients {
      * because it has a copy of the catalog anyway.
      */
     private void onLocate(long connection, Caller caller, ClientMessage.Locate locate) {
-        Caller forGroup = locate.name().length() > GroupType.NAME_BYTES_MAX || isHost(caller)
-                ? Caller.ANYBODY
-                : Permission.forGroup(caller, locate.name());
+        Caller forGroup =
+                locate.name().length() > GroupType.NAME_BYTES_MAX || isHost(caller) || caller.hasDefaultPermissions()
+                        ? Caller.ANYBODY
+                        : Permission.forGroup(caller, locate.name());
         Supplier<String> refusal = () -> Optional.ofNullable(Permission.lookupRefusal(forGroup))
                 .map(Permission.Denial::text)
                 .orElse("");

@@ -160,12 +160,12 @@ final class OperatorRequests {
      * out whether a host can be stopped safely.
      */
     private AdminResponse status(Caller caller, long id) {
-        Denial refusal = Permission.isMember(caller) ? null : Permission.refusal(caller, Action.OPERATE);
+        Denial refusal = caller.isMember() ? null : Permission.ordinaryRefusal(caller, Action.OPERATE);
         if (refusal != null) {
             return refusal.toResponse(id);
         }
         HostStatus status = loop.status();
-        boolean showsNames = refusalForAllGroups(caller, Action.OPERATE) == null;
+        boolean showsNames = caller.hasDefaultPermissions() || refusalForAllGroups(caller, Action.OPERATE) == null;
         return new AdminResponse(id, Status.OK, StatusText.write(showsNames ? status : status.withoutGroupNames()));
     }
 
@@ -207,9 +207,12 @@ final class OperatorRequests {
                 connection,
                 caller,
                 id,
-                () -> request instanceof Describe
-                        ? Permission.lookupRefusal(forGroup)
-                        : Permission.refusal(forGroup, Action.OPERATE),
+                () -> switch (request) {
+                    case AdminRequest admin
+                    when admin.isForStatus() -> Permission.ordinaryRefusal(forGroup, Action.OPERATE);
+                    case AdminRequest _ -> Permission.refusal(forGroup, Action.OPERATE);
+                    default -> Permission.lookupRefusal(forGroup);
+                },
                 () -> route(connection, caller, named, id, request));
     }
 
@@ -476,7 +479,7 @@ final class OperatorRequests {
      * no group.
      */
     private AdminResponse list(Caller caller, long id, int after) {
-        Denial refusal = Permission.refusal(caller, Action.OPERATE);
+        Denial refusal = Permission.ordinaryRefusal(caller, Action.OPERATE);
         if (refusal != null) {
             return refusal.toResponse(id);
         }
@@ -487,7 +490,7 @@ final class OperatorRequests {
         for (GroupEntry entry : host.catalog().groups()) {
             if (entry.id() <= after || entry.ending()) {
                 continue;
-            } else if (!isPermitted(caller, Action.OPERATE, entry)) {
+            } else if (!caller.hasDefaultPermissions() && !isPermitted(caller, Action.OPERATE, entry)) {
                 isFiltered = true;
                 continue;
             }

@@ -1,6 +1,5 @@
 package dev.multipaxos.runtime.membership;
 
-import dev.multipaxos.runtime.calls.Permission;
 import dev.multipaxos.runtime.peer.BootstrapBarrier;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.peer.PeerNetwork;
@@ -46,12 +45,10 @@ record DiscoveryService(
         if (!request.wantsId()) {
             return CompletableFuture.completedFuture(state);
         }
-        // A caller with a client's certificate must not get a node id. The caller's name shows whether its certificate
-        // is for a member or for a client. The name is empty if there is no authorizer, or if the caller has connected
-        // without TLS. Such a caller cannot be checked, and is accepted.
-        String problem = caller.name().isEmpty() || Permission.isMember(caller)
+        // A client must not get a node id. A caller without a name has all permissions, or has connected without TLS.
+        String problem = caller.name().isEmpty() || caller.isMember()
                 ? ids.problem()
-                : "the certificate of " + caller.name() + " identifies a client, not a member";
+                : "the token or certificate of " + caller.name() + " identifies a client, not a member";
         if (!problem.isEmpty()) {
             return CompletableFuture.completedFuture(state.withId(0, problem));
         }

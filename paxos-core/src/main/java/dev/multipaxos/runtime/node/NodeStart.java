@@ -1,6 +1,5 @@
 package dev.multipaxos.runtime.node;
 
-import dev.multipaxos.util.AddressParts;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.ManagedStateMachine;
 import dev.multipaxos.Member;
@@ -19,6 +18,7 @@ import dev.multipaxos.runtime.startup.EarlyTransport;
 import dev.multipaxos.runtime.startup.Launcher;
 import dev.multipaxos.runtime.startup.MemberStart;
 import dev.multipaxos.runtime.store.Resources;
+import dev.multipaxos.util.AddressParts;
 import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.stored.ProtocolBuffers;

@@ -1,12 +1,12 @@
 package dev.multipaxos.runtime.peer;
 
-import dev.multipaxos.util.AddressParts;
 import dev.multipaxos.Member;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.spi.ForwardingTransport;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.util.AddressParts;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -11,6 +11,7 @@ import dev.multipaxos.PaxosHost;
 import dev.multipaxos.RemoteGroup;
 import dev.multipaxos.Watch;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.spi.ForwardingTransport;
 import dev.multipaxos.transport.netty.client.ClientThread;
 import dev.multipaxos.transport.netty.client.RemoteCalls;
 import dev.multipaxos.transport.netty.client.connect.ClientSettings;
@@ -266,12 +267,29 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Enables TLS. By default the client uses plaintext.
+         * Enables TLS. A client with neither TLS nor {@link #insecure} connects only to loopback addresses.
          *
-         * @param tls the client's identity and the certificates that it trusts
+         * @param tls the client's {@linkplain Tls#token token} or certificate
          */
         public Builder tls(Tls tls) {
             delegate.tls(tls);
+            return this;
+        }
+
+        /** Allows plaintext connections to any address, for members that use {@link NettyTransport#insecure()}. */
+        public Builder insecure() {
+            delegate.insecure();
+            return this;
+        }
+
+        /**
+         * Connects with the credentials of a host in this process, or in plaintext if that host has chosen it. This has
+         * no effect unless the host's transport is a {@link NettyTransport}, or a {@link ForwardingTransport} around one.
+         */
+        public Builder asMember(PaxosHost host) {
+            if (ForwardingTransport.unwrap(host.transport()) instanceof NettyTransport transport) {
+                transport.protect(delegate);
+            }
             return this;
         }
 

@@ -20,7 +20,8 @@ import dev.multipaxos.transport.netty.client.RemoteCalls;
 import dev.multipaxos.transport.netty.client.connect.ClientSettings;
 import dev.multipaxos.transport.netty.client.routing.MemberLocator;
 import dev.multipaxos.transport.netty.io.HostPort;
-import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.transport.netty.tls.TlsContext;
+import dev.multipaxos.util.AddressParts;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -195,6 +196,7 @@ public final class PaxosClient<C, R extends @Nullable Object> implements RemoteG
         private int group = 1;
         private boolean nativeEpoll = true;
         private @Nullable Tls tls;
+        private boolean isInsecure;
         private Duration keepAliveInterval = Timing.SESSION_TIMEOUT.dividedBy(3);
 
         private Builder(Codec<C> commands, Codec<R> results) {
@@ -295,12 +297,18 @@ public final class PaxosClient<C, R extends @Nullable Object> implements RemoteG
         }
 
         /**
-         * Enables TLS. By default the client uses plaintext.
+         * Enables TLS. A client with neither TLS nor {@link #insecure} connects only to loopback addresses.
          *
-         * @param tls the client's identity and the certificates that it trusts
+         * @param tls the client's {@linkplain Tls#token token} or certificate
          */
         public Builder<C, R> tls(Tls tls) {
             this.tls = Objects.requireNonNull(tls, "tls");
+            return this;
+        }
+
+        /** Allows plaintext connections to any address, for members that use {@link NettyTransport#insecure()}. */
+        public Builder<C, R> insecure() {
+            isInsecure = true;
             return this;
         }
 
@@ -357,9 +365,17 @@ public final class PaxosClient<C, R extends @Nullable Object> implements RemoteG
                             && keepAliveInterval.compareTo(Timing.SESSION_TIMEOUT.dividedBy(3)) <= 0,
                     "sessionIdle " + keepAliveInterval + " must be between 1 ms and 20 s");
             check(problems, group >= 1, "group " + group + " must be positive");
-            Certificates certificates = null;
+            boolean isLoopbackOnly = tls == null && !isInsecure;
+            check(problems, tls == null || !isInsecure, "both tls(…) and insecure() are set: choose one");
+            addresses.stream()
+                    .filter(address -> isLoopbackOnly && !AddressParts.isLoopback(address.toString()))
+                    .findFirst()
+                    .ifPresent(address -> problems.add(address + " is not a loopback address, so the client needs TLS:"
+                            + " give it a token or certificate with tls(…). If the members use plaintext, choose"
+                            + " insecure()"));
+            TlsContext tlsContext = null;
             try {
-                certificates = tls == null ? null : Certificates.load(tls.settings(), "paxos-client");
+                tlsContext = tls == null ? null : tls.load("paxos-client");
             } catch (IOException e) {
                 problems.add(String.valueOf(e.getMessage()));
             }
@@ -379,7 +395,8 @@ public final class PaxosClient<C, R extends @Nullable Object> implements RemoteG
                     retryInterval,
                     keepAliveInterval,
                     nativeEpoll,
-                    certificates);
+                    tlsContext,
+                    isLoopbackOnly);
         }
 
         private static void checkDuration(List<String> problems, String name, Duration value) {

@@ -1,20 +1,32 @@
 package dev.multipaxos.transport.netty;
 
 import dev.multipaxos.transport.netty.tls.AcceptedNames;
+import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.transport.netty.tls.DerivedIdentity;
+import dev.multipaxos.transport.netty.tls.DerivedIdentity.Role;
 import dev.multipaxos.transport.netty.tls.KeyStoreFile;
 import dev.multipaxos.transport.netty.tls.PemFiles;
+import dev.multipaxos.transport.netty.tls.Secret;
+import dev.multipaxos.transport.netty.tls.SharedKey;
+import dev.multipaxos.transport.netty.tls.SharedKeyContext;
+import dev.multipaxos.transport.netty.tls.TlsContext;
 import dev.multipaxos.transport.netty.tls.TlsFiles;
+import dev.multipaxos.transport.netty.tls.TlsPolicy;
 import dev.multipaxos.transport.netty.tls.TlsSettings;
+import dev.multipaxos.transport.netty.tls.Token;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The mutual TLS configuration of a node or client: its certificate and private key, and the certificates of the
- * certificate authorities (CAs) that it trusts. Pass it to {@link NettyTransport#tls(Tls)} or {@link
- * PaxosClient.Builder#tls}. {@code docs/guide/tls.md} describes how to create certificates and how to migrate a running
- * cluster to TLS.
+ * The mutual TLS configuration of a member or client: a {@linkplain #secret secret}, a {@linkplain #token token}, or a
+ * certificate. Pass it to {@link NettyTransport#tls(Tls)} or {@link PaxosClient.Builder#tls}. All members and clients
+ * of a cluster use either the secret and its tokens, or certificates. See {@code docs/guide/tls.md}. Immutable.
  *
  * <p>A certificate usually names a machine by a DNS name or a SPIFFE id: see {@link #withMembers}. Alternatively, it
  * identifies its owner by a URI among its subject alternative names: {@code multipaxos://CLUSTER/node/ID} for a node,
@@ -32,21 +44,82 @@ public final class Tls {
 
     private static final int CHECK_SECONDS = 10;
 
-    private final TlsFiles files;
+    private final @Nullable TlsFiles files; // null if there are shared keys
+    private final List<? extends SharedKey> keys;
     private AcceptedNames accepted = AcceptedNames.NONE;
-    private boolean plainToo = false;
+    private TlsPolicy policy = new TlsPolicy(false, Set.of());
     private Duration checkEvery = Duration.ofSeconds(CHECK_SECONDS);
 
     private Tls(TlsFiles files) {
+        this(files, List.of());
+    }
+
+    private Tls(@Nullable TlsFiles files, List<? extends SharedKey> keys) {
         this.files = files;
+        this.keys = keys;
     }
 
     private Tls copied() {
-        Tls copy = new Tls(files);
+        Tls copy = new Tls(files, keys);
         copy.accepted = accepted;
-        copy.plainToo = plainToo;
+        copy.policy = policy;
         copy.checkEvery = checkEvery;
         return copy;
+    }
+
+    /**
+     * Creates the configuration of a member from the cluster's secret, such as the output of {@code openssl rand
+     * -base64 32}. Connections use TLS 1.3 with keys that are derived from the secret. Whoever has the secret can act as
+     * any member, so give clients a {@linkplain #clientToken token} instead.
+     *
+     * @param secrets one secret of at least 32 characters. During a rotation, it is a list that is separated by commas
+     *     or line ends: the first secret is presented, and all are accepted. White space around a secret is ignored
+     * @throws IllegalArgumentException if the text is null or empty, or a secret is too short or is a token. The message
+     *     never contains a secret
+     */
+    public static Tls secret(@Nullable String secrets) {
+        return new Tls(null, Secret.parse(secrets));
+    }
+
+    /**
+     * Creates the configuration of a client from the output of {@code paxos token}, {@link #clientToken} or {@link
+     * #operatorToken}.
+     *
+     * @param tokens one token, or a list as for {@link #secret}. The client presents the first token, and accepts the
+     *     members of all of them
+     * @throws IllegalArgumentException if the text is null or empty, or an entry is not a token. The message never
+     *     contains an entry
+     */
+    public static Tls token(@Nullable String tokens) {
+        return new Tls(null, Token.parse(tokens));
+    }
+
+    /**
+     * Derives the token of a client. It cannot act as a member or under another name, and is valid for as long as the
+     * members list its secret. The same secret and name always give the same token.
+     *
+     * @param name the name that an authorizer sees, which matches {@code [a-z0-9._-]{1,64}}
+     * @return a token for each secret of this configuration, in their order and separated by commas
+     * @throws IllegalArgumentException if the name is invalid
+     * @throws IllegalStateException if this configuration does not come from {@link #secret}
+     */
+    public String clientToken(String name) {
+        return tokens(new DerivedIdentity(Role.CLIENT, name));
+    }
+
+    /**
+     * Like {@link #clientToken}, but the owner may also change the members, take backups and do all other operations.
+     * An {@linkplain NettyTransport#withAuthorizer authorizer} sees only the name, and decides by itself.
+     */
+    public String operatorToken(String name) {
+        return tokens(new DerivedIdentity(Role.OPERATOR, name));
+    }
+
+    private String tokens(DerivedIdentity owner) {
+        if (files != null || isToken()) {
+            throw new IllegalStateException("only the cluster's secret (Tls.secret) can create tokens");
+        }
+        return keys.stream().map(key -> ((Secret) key).token(owner).text()).collect(Collectors.joining(","));
     }
 
     /**
@@ -90,7 +163,27 @@ public final class Tls {
      */
     public Tls withPlainToo(boolean plainToo) {
         Tls changed = copied();
-        changed.plainToo = plainToo;
+        changed.policy = new TlsPolicy(plainToo, policy.operators());
+        return changed;
+    }
+
+    /**
+     * Sets the clients that may change the members, take backups and do all other operations. By default, a client may
+     * only propose, read, see the status and use the change feed. Only members need this setting, and they cannot also
+     * have an {@linkplain NettyTransport#withAuthorizer authorizer}.
+     *
+     * @param names the exact names, as an authorizer would see them, which replace any earlier ones
+     * @return the changed copy
+     * @throws IllegalArgumentException if a name is empty or has a wildcard
+     */
+    public Tls withOperators(String... names) {
+        for (String name : names) {
+            if (name.isBlank() || name.contains("*")) {
+                throw new IllegalArgumentException("'" + name + "' is not the name of an operator: list exact names");
+            }
+        }
+        Tls changed = copied();
+        changed.policy = new TlsPolicy(policy.plainToo(), Set.copyOf(List.of(names)));
         return changed;
     }
 
@@ -116,6 +209,7 @@ public final class Tls {
      *     patterns matches. Such a member pattern would let those clients act as members
      */
     public Tls withMembers(String... namePatterns) {
+        requireCertificates();
         Tls changed = copied();
         changed.accepted = accepted.withMembers(List.of(namePatterns));
         return changed;
@@ -133,6 +227,7 @@ public final class Tls {
      *     single member pattern
      */
     public Tls withClients(String... namePatterns) {
+        requireCertificates();
         Tls changed = copied();
         changed.accepted = accepted.withClients(List.of(namePatterns));
         return changed;
@@ -145,7 +240,30 @@ public final class Tls {
         return changed;
     }
 
+    private void requireCertificates() {
+        if (files == null) {
+            throw new IllegalArgumentException(
+                    "name patterns apply only to certificates, and not to a secret or token");
+        }
+    }
+
+    boolean isToken() {
+        return keys.stream().anyMatch(Token.class::isInstance);
+    }
+
+    boolean hasOperators() {
+        return !policy.operators().isEmpty();
+    }
+
+    /** {@return the settings of a configuration that has certificates} */
     TlsSettings settings() {
-        return new TlsSettings(files, accepted, plainToo, checkEvery);
+        return new TlsSettings(Objects.requireNonNull(files), accepted, policy, checkEvery);
+    }
+
+    /** Reads the files, or derives the keys. */
+    TlsContext load(String threadPrefix) throws IOException {
+        return files == null
+                ? SharedKeyContext.load(keys, policy, threadPrefix)
+                : Certificates.load(settings(), threadPrefix);
     }
 }

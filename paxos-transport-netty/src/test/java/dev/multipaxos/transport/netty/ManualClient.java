@@ -70,7 +70,8 @@ public class ManualClient implements AutoCloseable {
                 RETRY_INTERVAL,
                 KEEP_ALIVE_INTERVAL,
                 false,
-                null);
+                null,
+                false);
         Resolver resolver = new Resolver("unused"); // Literal addresses need no thread.
         router = new CallRouter(
                 new Connector(settings, network.loops, loop, resolver),

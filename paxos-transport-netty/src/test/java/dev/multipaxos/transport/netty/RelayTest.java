@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Authorizer;
 import dev.multipaxos.spi.Caller;
+import dev.multipaxos.spi.Transport;
 import dev.multipaxos.spi.Transport.Receiver;
 import dev.multipaxos.spi.Transport.Verdict;
 import dev.multipaxos.transport.netty.io.Frame;
@@ -24,6 +25,9 @@ import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
@@ -126,6 +130,40 @@ class RelayTest {
                 assertThat(client.readFrame().body().toUtf8()).isEqualTo("2 serves billing: request " + i);
             }
         }
+    }
+
+    @Test
+    void a_relayed_client_has_the_default_permissions_of_its_token() throws Exception {
+        Tls secret = Tls.secret("s".repeat(32)).withOperators("listed");
+        Member relay = new Member(1, NettyTransport.tls(secret));
+        Member member = new Member(2, NettyTransport.tls(secret));
+        introduce(relay, member);
+
+        assertThat(relayed(Tls.token(secret.clientToken("billing")), relay, member))
+                .isEqualTo(Caller.client("billing"));
+        for (Tls operator :
+                List.of(secret, Tls.token(secret.operatorToken("billing")), Tls.token(secret.clientToken("listed")))) {
+            assertThat(relayed(operator, relay, member)).isEqualTo(Caller.ANYBODY);
+        }
+    }
+
+    private Caller relayed(Tls tls, Member relay, Member member) throws Exception {
+        Bytes hello = HelloCodec.encode(new Hello.Client(1, 0, 1).forMember(member.id));
+        CompletableFuture<String> failure = new CompletableFuture<>();
+        new Member(9, NettyTransport.tls(tls))
+                .transport.ask(relay.address(), hello, Bytes.utf8("who"), new Transport.Answer() {
+                    @Override
+                    public void answered(Bytes frame) {
+                        failure.complete("");
+                    }
+
+                    @Override
+                    public void failed(String why) {
+                        failure.complete(why);
+                    }
+                });
+        assertThat(failure.join()).isEmpty();
+        return member.callers.take();
     }
 
     @Test
@@ -288,6 +326,7 @@ class RelayTest {
         final int port;
         volatile FeatureLevels levels = FeatureLevels.FLOW;
         volatile boolean hasDroppedClient;
+        final BlockingQueue<Caller> callers = new LinkedBlockingQueue<>();
 
         Member(int id, NettyTransport transport) throws IOException {
             this.id = id;
@@ -313,6 +352,7 @@ class RelayTest {
 
         @Override
         public void onClient(long connection, Caller caller, Bytes frame) {
+            callers.add(caller);
             if (!transport.sendToClient(connection, Bytes.utf8(id + " serves " + caller.name() + ": "), frame)) {
                 hasDroppedClient = true;
             }

@@ -282,8 +282,7 @@ class RenewedCertificatesTest extends LeakChecked {
                 FakeNode three = started(3, authority.sign("multipaxos://orders/node/3"))) {
             one.connectTo(two);
             try {
-                TlsThreads threads =
-                        Objects.requireNonNull(transport.loadCertificates()).threads();
+                TlsThreads threads = Objects.requireNonNull(transport.loadTls()).threads();
                 for (int i = 0; i < TlsThreads.COUNT; i++) {
                     threads.execute(() -> await(busy));
                 }

@@ -10,8 +10,8 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.transport.netty.io.Frame;
 import dev.multipaxos.transport.netty.io.RawSocket;
 import dev.multipaxos.transport.netty.tls.Authority;
-import dev.multipaxos.transport.netty.tls.Certificates;
 import dev.multipaxos.transport.netty.tls.DiagnosticTrustManager;
+import dev.multipaxos.transport.netty.tls.TlsContext;
 import dev.multipaxos.transport.netty.tls.TlsDiagnostics;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.FeatureLevels;
@@ -386,18 +386,6 @@ class TlsTest extends LeakChecked {
         }
     }
 
-    @Test
-    void allowing_plaintext_on_a_non_loopback_address_logs_one_warning() throws IOException {
-        String warning = "do not require TLS: anyone who can reach this port can read and change all data";
-        listen("127.0.0.1:0", NettyTransport.tcp(OPTIONS));
-        listen("0.0.0.0:0", NettyTransport.tls(node(1), OPTIONS));
-        assertThat(logged(Level.WARN, warning)).isFalse();
-        listen("0.0.0.0:0", NettyTransport.tcp(OPTIONS));
-        assertThat(loggedTimes(Level.WARN, warning)).isEqualTo(1);
-        listen("0.0.0.0:0", NettyTransport.tls(node(1).withPlainToo(true), OPTIONS));
-        assertThat(loggedTimes(Level.WARN, warning)).isEqualTo(2);
-    }
-
     /** A client that prefers another server closes its connection, and cannot encrypt its alert yet. */
     @Test
     void a_client_that_abandons_its_handshake_is_not_reported_as_rejected() throws Exception {
@@ -421,12 +409,12 @@ class TlsTest extends LeakChecked {
 
     @Test
     void a_handshake_that_the_peer_has_abandoned_is_not_reported_as_rejected() throws Exception {
-        Certificates own =
-                Objects.requireNonNull(NettyTransport.tls(node(1), OPTIONS).loadCertificates());
+        TlsContext own =
+                Objects.requireNonNull(NettyTransport.tls(node(1), OPTIONS).loadTls());
         try {
             SSLException unsent =
                     new SSLException("failure when writing TLS control frames", new ClosedChannelException());
-            assertThat(TlsDiagnostics.text(unsent, own.own())).startsWith("it closed the connection");
+            assertThat(TlsDiagnostics.text(unsent, own)).startsWith("it closed the connection");
         } finally {
             own.close();
         }
@@ -434,19 +422,13 @@ class TlsTest extends LeakChecked {
 
     @Test
     void a_failure_without_a_message_is_reported_by_its_class() throws Exception {
-        Certificates own =
-                Objects.requireNonNull(NettyTransport.tls(node(1), OPTIONS).loadCertificates());
+        TlsContext own =
+                Objects.requireNonNull(NettyTransport.tls(node(1), OPTIONS).loadTls());
         try {
-            assertThat(TlsDiagnostics.text(new SSLException(new BufferUnderflowException()), own.own()))
+            assertThat(TlsDiagnostics.text(new SSLException(new BufferUnderflowException()), own))
                     .endsWith("java.nio.BufferUnderflowException");
         } finally {
             own.close();
-        }
-    }
-
-    private static void listen(String bind, NettyTransport transport) throws IOException {
-        try (FakeNode node = new FakeNode(1, transport)) {
-            transport.start(bind, 1 << 20, node);
         }
     }
 

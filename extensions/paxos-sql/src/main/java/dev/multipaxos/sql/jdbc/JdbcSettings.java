@@ -7,6 +7,7 @@ import dev.multipaxos.sql.session.Sessions;
 import dev.multipaxos.sql.text.Pragmas;
 import dev.multipaxos.transport.netty.PaxosClient;
 import dev.multipaxos.transport.netty.Tls;
+import dev.multipaxos.util.AddressParts;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -47,6 +48,9 @@ public final class JdbcSettings {
             "dateStringFormat");
     private static final List<String> CLIENT_SETTINGS = List.of(
             "timeout",
+            "insecure",
+            "tlsToken",
+            "tlsSecret",
             "tlsCertificate",
             "tlsKey",
             "tlsAuthorities",
@@ -76,6 +80,7 @@ public final class JdbcSettings {
     private final Duration lockTimeout;
     private final Duration timeout;
     private final @Nullable Tls tls;
+    private final boolean isInsecure;
     private final DateCodec dates;
 
     private JdbcSettings(String base, List<String> servers, String query, Properties properties) throws SQLException {
@@ -105,6 +110,16 @@ public final class JdbcSettings {
         lockTimeout = duration("lockTimeout");
         timeout = duration("timeout");
         tls = parseTls();
+        isInsecure = flag("insecure", false);
+        if (isInsecure && tls != null) {
+            throw invalid("insecure=true excludes the TLS settings: remove it or them");
+        }
+        for (String server : servers) {
+            if (tls == null && !isInsecure && !AddressParts.isLoopback(server)) {
+                throw invalid(server + " is not a loopback address, so the connection needs TLS: set tlsToken to the"
+                        + " output of 'paxos token'. If the members use plaintext, set insecure=true");
+            }
+        }
         dates = parseDates();
     }
 
@@ -134,7 +149,8 @@ public final class JdbcSettings {
     }
 
     private static boolean isSecret(String name) {
-        return name.equals("password") || name.equals("tlsKeyStorePassword");
+        return List.of("password", "tlsKeyStorePassword", "tlsToken", "tlsSecret")
+                .contains(name);
     }
 
     private static Map<String, String> parseQuery(String query, List<String> known) throws SQLException {
@@ -211,6 +227,9 @@ public final class JdbcSettings {
         if (values.keySet().stream().noneMatch(name -> name.startsWith("tls"))) {
             return null;
         }
+        if (values.containsKey("tlsToken") || values.containsKey("tlsSecret")) {
+            return parseSharedKey().withPlainToo(flag("tlsPlainToo", false));
+        }
         boolean hasKeyStore = values.containsKey("tlsKeyStore") || values.containsKey("tlsKeyStorePassword");
         if (hasKeyStore
                 && Stream.of("tlsCertificate", "tlsKey", "tlsAuthorities").anyMatch(values::containsKey)) {
@@ -221,6 +240,22 @@ public final class JdbcSettings {
                 ? Tls.keyStore(path("tlsKeyStore"), required("tlsKeyStorePassword"))
                 : Tls.pem(path("tlsCertificate"), path("tlsKey"), path("tlsAuthorities"));
         return withMembers(files).withPlainToo(flag("tlsPlainToo", false));
+    }
+
+    private Tls parseSharedKey() throws SQLException {
+        List<String> given = values.keySet().stream()
+                .filter(name -> name.startsWith("tls") && !name.equals("tlsPlainToo"))
+                .sorted()
+                .toList();
+        if (given.size() > 1) {
+            throw invalid("set only one of tlsToken, tlsSecret and a certificate, but these are set: " + given);
+        }
+        String name = given.getFirst();
+        try {
+            return name.equals("tlsToken") ? Tls.token(values.get(name)) : Tls.secret(values.get(name));
+        } catch (IllegalArgumentException e) {
+            throw invalid("the setting " + name + " is invalid: " + e.getMessage());
+        }
     }
 
     private Tls withMembers(Tls files) throws SQLException {
@@ -286,6 +321,8 @@ public final class JdbcSettings {
         }
         if (tls != null) {
             client.tls(tls);
+        } else if (isInsecure) {
+            client.insecure();
         }
     }
 

@@ -6,7 +6,7 @@ import dev.multipaxos.transport.netty.client.connect.ClientSettings;
 import dev.multipaxos.transport.netty.io.DirectMemoryLimit;
 import dev.multipaxos.transport.netty.io.EventLoops;
 import dev.multipaxos.transport.netty.io.Resolver;
-import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.transport.netty.tls.TlsContext;
 import dev.multipaxos.util.OneLineLog;
 import java.time.Duration;
 import java.util.Queue;
@@ -34,7 +34,7 @@ public final class ClientThread {
 
     private final ClientSettings settings;
     private final EventLoops loops;
-    private final Resolver resolver = new Resolver("paxos-client-resolver");
+    private final Resolver resolver;
     private final ClientRequestBudget budget;
     private final ClientRequestBudget priorityBudget = new ClientRequestBudget(PRIORITY_CALLS_MAX, PRIORITY_BYTES_MAX);
     private final Callbacks callbacks;
@@ -56,12 +56,13 @@ public final class ClientThread {
             EventLoops loops) {
         this.settings = settings;
         this.loops = loops;
+        resolver = new Resolver("paxos-client-resolver", settings.isLoopbackOnly());
         budget = new ClientRequestBudget(settings.callsMax(), settings.bytesMax());
         callbacks = new Callbacks(loops.next(), Callbacks.WATCHDOG, () -> endInPlaceOfLoop(false));
         router = new CallRouter(new Connector(settings, loops, callbacks.loop(), resolver), callbacks, cluster);
-        Certificates certificates = settings.certificates();
-        if (certificates != null) {
-            certificates.begin(() -> 0);
+        TlsContext tlsContext = settings.tlsContext();
+        if (tlsContext != null) {
+            tlsContext.begin(() -> 0);
         }
         callbacks.loop().execute(router::start);
     }
@@ -205,9 +206,9 @@ public final class ClientThread {
             callbacks.loop().execute(router::disconnect);
             resolver.close();
             callbacks.close(loops::close);
-            Certificates certificates = settings.certificates();
-            if (certificates != null) {
-                certificates.close();
+            TlsContext tlsContext = settings.tlsContext();
+            if (tlsContext != null) {
+                tlsContext.close();
             }
             failSubmitted();
         }

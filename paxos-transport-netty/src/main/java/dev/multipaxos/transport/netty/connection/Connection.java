@@ -5,8 +5,8 @@ import dev.multipaxos.transport.netty.io.Frame;
 import dev.multipaxos.transport.netty.io.FrameDecoder;
 import dev.multipaxos.transport.netty.io.FrameException;
 import dev.multipaxos.transport.netty.io.HostPort;
-import dev.multipaxos.transport.netty.tls.CertificateNames;
-import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.transport.netty.tls.PeerIdentity;
+import dev.multipaxos.transport.netty.tls.TlsContext;
 import dev.multipaxos.transport.netty.tls.TlsDetector;
 import dev.multipaxos.transport.netty.tls.TlsDiagnostics;
 import dev.multipaxos.util.FileErrors;
@@ -65,9 +65,9 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     private int silentIntervals;
     private @Nullable Object waiting; // the head of the outbound buffer one interval ago
     private long waitingProgress; // how many bytes of `waiting` had been written by then
-    private @Nullable Certificates certificates; // null if the connection starts in plaintext
+    private @Nullable TlsContext tlsContext; // null if the connection starts in plaintext
     private boolean isOutboundTls;
-    private @Nullable CertificateNames names; // from the peer's certificate; null without one
+    private @Nullable PeerIdentity names; // null without TLS
 
     public Connection(Duration handshakeDeadline, Duration pingInterval) {
         this.handshakeDeadline = handshakeDeadline;
@@ -142,10 +142,10 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
         return remote;
     }
 
-    /** Installs this connection's handlers on an outbound channel, with TLS if there are certificates. */
-    public final void installOutbound(Channel channel, @Nullable Certificates tls) {
+    /** Installs this connection's handlers on an outbound channel, with TLS unless the context is null. */
+    public final void installOutbound(Channel channel, @Nullable TlsContext tls) {
         if (tls != null) {
-            certificates = tls;
+            tlsContext = tls;
             isOutboundTls = true;
             channel.pipeline().addLast(tls.outboundHandler(channel.alloc()));
         }
@@ -153,16 +153,16 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     }
 
     /** Installs this connection's handlers on an inbound channel. */
-    public final void installAccepted(Channel channel, @Nullable Certificates tls) {
+    public final void installAccepted(Channel channel, @Nullable TlsContext tls) {
         if (tls != null) {
-            certificates = tls;
+            tlsContext = tls;
             channel.pipeline().addLast(new TlsDetector(tls));
         }
         channel.pipeline().addLast(decoder, this);
     }
 
-    /** {@return the identities in the peer's certificate; null without TLS} */
-    public final @Nullable CertificateNames names() {
+    /** {@return the peer's identity; null without TLS} */
+    public final @Nullable PeerIdentity names() {
         return names;
     }
 
@@ -343,7 +343,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
         // Use a fixed delay, not a fixed rate, so that a process pause of any length counts as one interval.
         intervals = context.executor()
                 .scheduleWithFixedDelay(() -> onInterval(context), millis, millis, TimeUnit.MILLISECONDS);
-        if (certificates == null) {
+        if (tlsContext == null) {
             onOpen(context);
         }
     }
@@ -351,10 +351,10 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     /** Handles the success or failure of the TLS handshake. */
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) throws SSLException {
-        if (event instanceof SslHandshakeCompletionEvent tls && certificates != null) {
+        if (event instanceof SslHandshakeCompletionEvent tls && tlsContext != null) {
             if (tls.isSuccess()) {
                 SSLEngine engine = context.pipeline().get(SslHandler.class).engine();
-                names = certificates.names(engine.getSession());
+                names = tlsContext.names(engine.getSession());
                 onOpen(context);
             } else {
                 withoutTls(context, tls.cause());
@@ -363,9 +363,9 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     }
 
     private void withoutTls(ChannelHandlerContext context, Throwable why) {
-        Certificates own = certificates;
+        TlsContext own = tlsContext;
         if (own != null && !closing && !(TlsDiagnostics.isPlain(why) && fallsBackToPlaintext())) {
-            onTlsFailure(PeerText.oneLine(TlsDiagnostics.text(why, own.own())));
+            onTlsFailure(PeerText.oneLine(TlsDiagnostics.text(why, own)));
         }
         closeNow(context.channel());
     }

@@ -88,7 +88,7 @@ public final class FrameDecoder extends ByteToMessageDecoder {
         if (length - Frame.OVERHEAD_BYTES > bodyBytesMax && beginsWithTls(in)) {
             broken = true;
             throw new FrameException(
-                    "started a TLS handshake, but this port does not use TLS: configure certificates on"
+                    "started a TLS handshake, but this port does not use TLS: configure the secret or certificates on"
                             + " both sides or on neither. While a cluster migrates to TLS, its members need"
                             + " Tls.withPlainToo(true)",
                     true);

@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty.io;
 
+import dev.multipaxos.util.AddressParts;
 import dev.multipaxos.util.OneLineLog;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
@@ -35,21 +36,38 @@ public final class Resolver implements AutoCloseable {
     /** How long {@link #close} waits for all lookups together. This suffices unless a name server is slow. */
     private static final long CLOSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private record Result(List<InetAddress> found, @Nullable UnknownHostException failure) {}
+    private static final String BEYOND_LOOPBACK =
+            "it is not a loopback address, and this side has no TLS. Give this side"
+                    + " the secret, a token or a certificate, or choose plaintext with insecure()";
+
+    private record Result(List<InetAddress> found, String problem) {}
 
     private final String threadName;
     private final NameService names;
+    private final boolean isLoopbackOnly;
     private final Map<String, List<Consumer<Result>>> waiting = new HashMap<>();
     private final Map<HostPort, Map<Channel, InetSocketAddress>> connected = new HashMap<>();
     private final List<Thread> threads = new ArrayList<>();
     private boolean closed;
 
+    /** Creates a resolver for all addresses. */
     public Resolver(String threadName) {
-        this(threadName, InetAddress::getAllByName);
+        this(threadName, false);
     }
 
-    public Resolver(String threadName, NameService names) {
+    /**
+     * Creates a resolver. Every outbound connection begins here, so this is also where a transport or client without
+     * TLS is kept from leaving its machine, whatever addresses it learns from others.
+     *
+     * @param isLoopbackOnly whether to refuse every address that is not written as a loopback address
+     */
+    public Resolver(String threadName, boolean isLoopbackOnly) {
+        this(threadName, isLoopbackOnly, InetAddress::getAllByName);
+    }
+
+    public Resolver(String threadName, boolean isLoopbackOnly, NameService names) {
         this.threadName = threadName;
+        this.isLoopbackOnly = isLoopbackOnly;
         this.names = names;
     }
 
@@ -79,25 +97,24 @@ public final class Resolver implements AutoCloseable {
      *
      * @param attempt selects among several addresses of one name, so that all are tried in turn
      * @param loop the event loop that runs {@code then}
-     * @param then receives the address or the failure
+     * @param then receives the address, or null and the reason why there is none
      */
     public void resolve(
-            HostPort address,
-            int attempt,
-            EventLoop loop,
-            BiConsumer<@Nullable InetSocketAddress, @Nullable UnknownHostException> then) {
+            HostPort address, int attempt, EventLoop loop, BiConsumer<@Nullable InetSocketAddress, String> then) {
         Consumer<Result> select = result -> {
             List<InetAddress> found = result.found();
             then.accept(
                     found.isEmpty()
                             ? null
                             : new InetSocketAddress(found.get(Math.floorMod(attempt, found.size())), address.port()),
-                    result.failure());
+                    result.problem());
         };
         String host = address.host();
         InetSocketAddress known = ofConnection(address);
-        if (known != null) {
-            then.accept(known, null);
+        if (isLoopbackOnly && !AddressParts.isLoopback(address.toString())) {
+            then.accept(null, BEYOND_LOOPBACK);
+        } else if (known != null) {
+            then.accept(known, "");
         } else if (NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host)) {
             select.accept(lookUp(InetAddress::getAllByName, host));
         } else {
@@ -126,7 +143,7 @@ public final class Resolver implements AutoCloseable {
             try {
                 thread.start();
             } catch (OutOfMemoryError e) { // The caller tries again after its backoff.
-                complete(host, failed(host, e));
+                complete(host, failed(host + ": " + e));
             }
         }
     }
@@ -140,18 +157,16 @@ public final class Resolver implements AutoCloseable {
 
     private static Result lookUp(NameService service, String host) {
         try {
-            return new Result(List.of(service.addresses(host)), null);
+            return new Result(List.of(service.addresses(host)), "");
         } catch (UnknownHostException e) {
-            return new Result(List.of(), e);
+            return failed(String.valueOf(e.getMessage()));
         } catch (RuntimeException e) { // from the application's own resolver
-            return failed(host, e);
+            return failed(host + ": " + e);
         }
     }
 
-    private static Result failed(String host, Throwable cause) {
-        UnknownHostException failure = new UnknownHostException(host + ": " + cause);
-        failure.initCause(cause);
-        return new Result(List.of(), failure);
+    private static Result failed(String why) {
+        return new Result(List.of(), "its name cannot be resolved: " + why);
     }
 
     /** Drops the callers of running lookups. A lookup cannot be cancelled, so a slow one ends after this method. */

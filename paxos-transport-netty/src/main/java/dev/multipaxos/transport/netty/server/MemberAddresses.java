@@ -1,7 +1,7 @@
 package dev.multipaxos.transport.netty.server;
 
 import dev.multipaxos.transport.netty.io.HostPort;
-import dev.multipaxos.transport.netty.tls.CertificateNames;
+import dev.multipaxos.transport.netty.tls.PeerIdentity;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -32,7 +32,7 @@ public final class MemberAddresses {
     }
 
     /** {@return whether a certificate identifies one of the members} */
-    boolean includes(CertificateNames names) {
+    boolean includes(PeerIdentity names) {
         return addresses.keySet().stream().anyMatch(member -> names.problem(member) == null);
     }
 }

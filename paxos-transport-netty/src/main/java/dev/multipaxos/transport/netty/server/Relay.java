@@ -5,7 +5,7 @@ import dev.multipaxos.transport.netty.connection.Connection;
 import dev.multipaxos.transport.netty.io.Frame;
 import dev.multipaxos.transport.netty.io.FrameException;
 import dev.multipaxos.transport.netty.io.HostPort;
-import dev.multipaxos.transport.netty.tls.CertificateNames;
+import dev.multipaxos.transport.netty.tls.PeerIdentity;
 import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.RefusalTexts;
@@ -81,9 +81,9 @@ final class Relay {
     }
 
     private void resolveAndConnect(String lastError) {
-        shared.resolver().resolve(address, tried.size(), toClient.channel().eventLoop(), (resolved, failure) -> {
+        shared.resolver().resolve(address, tried.size(), toClient.channel().eventLoop(), (resolved, problem) -> {
             if (resolved == null) {
-                refuseAsUnreachable("its name cannot be resolved");
+                refuseAsUnreachable(problem);
             } else if (!tried.add(resolved)) {
                 refuseAsUnreachable(lastError);
             } else if (!isAbandoned()) {
@@ -97,7 +97,7 @@ final class Relay {
             @Override
             protected void initChannel(Channel outbound) {
                 toMember = outbound;
-                new MemberConnection().installOutbound(outbound, usesTls ? shared.certificates() : null);
+                new MemberConnection().installOutbound(outbound, usesTls ? shared.tlsContext() : null);
             }
         };
         EventLoop loop = toClient.channel().eventLoop();
@@ -130,7 +130,7 @@ final class Relay {
 
         @Override
         public void onOpen(ChannelHandlerContext context) {
-            CertificateNames names = names();
+            PeerIdentity names = names();
             String problem = names == null ? null : names.problem(hello.member());
             if (problem != null) {
                 giveUp(context, problem);

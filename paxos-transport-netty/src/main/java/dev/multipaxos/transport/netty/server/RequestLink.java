@@ -8,8 +8,8 @@ import dev.multipaxos.transport.netty.io.Frame;
 import dev.multipaxos.transport.netty.io.FrameException;
 import dev.multipaxos.transport.netty.io.HandshakeIdentity;
 import dev.multipaxos.transport.netty.io.HostPort;
-import dev.multipaxos.transport.netty.tls.CertificateNames;
-import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.transport.netty.tls.PeerIdentity;
+import dev.multipaxos.transport.netty.tls.TlsContext;
 import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.peer.Hello;
@@ -141,9 +141,9 @@ public final class RequestLink implements Link {
     }
 
     private void resolveAndConnect(int attempt, String lastError) {
-        shared.resolver().resolve(to, attempt, loop, (address, failure) -> {
+        shared.resolver().resolve(to, attempt, loop, (address, problem) -> {
             if (address == null) {
-                giveUp("its name cannot be resolved" + (failure == null ? "" : ": " + failure.getMessage()));
+                giveUp(problem);
             } else if (address.equals(first)) {
                 giveUp("it cannot be reached: " + lastError);
             } else if (!ended) {
@@ -159,7 +159,7 @@ public final class RequestLink implements Link {
             protected void initChannel(Channel outbound) {
                 channel = outbound;
                 new RequestConnection(address, attempt)
-                        .installOutbound(outbound, withoutTls ? null : shared.certificates());
+                        .installOutbound(outbound, withoutTls ? null : shared.tlsContext());
             }
         };
         shared.loops().connect(loop, address, shared.options().handshakeDeadline(), initializer, cause -> {
@@ -219,15 +219,15 @@ public final class RequestLink implements Link {
 
         @Override
         public boolean fallsBackToPlaintext() {
-            Certificates certificates = shared.certificates();
-            retriesInPlaintext = certificates != null && certificates.plainToo();
+            TlsContext tlsContext = shared.tlsContext();
+            retriesInPlaintext = tlsContext != null && tlsContext.plainToo();
             withoutTls = retriesInPlaintext;
             return retriesInPlaintext;
         }
 
         @Override
         public void onOpen(ChannelHandlerContext context) {
-            CertificateNames names = names();
+            PeerIdentity names = names();
             String problem = names == null ? null : names.noNode();
             if (problem != null) {
                 fail(problem);
@@ -240,7 +240,7 @@ public final class RequestLink implements Link {
         @Override
         public void onHello(ChannelHandlerContext context, Bytes theirs, byte kind) {
             int claimedNode = HandshakeIdentity.node(theirs);
-            CertificateNames names = names();
+            PeerIdentity names = names();
             // A relaying member has checked the certificate of the member whose hello it passes on.
             String certificateError =
                     names == null || claimedNode == 0 || isRelayed ? null : names.problem(claimedNode);

@@ -7,7 +7,7 @@ import dev.multipaxos.transport.netty.io.EventLoops;
 import dev.multipaxos.transport.netty.io.HandshakeIdentity;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.io.Resolver;
-import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.transport.netty.tls.TlsContext;
 import dev.multipaxos.util.OneLineLog;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -31,7 +31,8 @@ public record TransportState(Channel listening, InboundConnections inboundConnec
      * Starts listening on an address. Connections wait in the backlog of the kernel until {@link #accept} is called.
      *
      * @param inboundConnections handles inbound connections
-     * @param certificates the TLS context, or null for plaintext
+     * @param tlsContext the TLS context, or null for plaintext
+     * @param isLoopbackOnly whether outbound connections may go only to loopback addresses
      * @throws IOException if listening fails; the message includes the address, and all resources are released
      */
     public static TransportState start(
@@ -39,7 +40,8 @@ public record TransportState(Channel listening, InboundConnections inboundConnec
             NettyOptions options,
             Receiver receiver,
             InboundConnections inboundConnections,
-            @Nullable Certificates certificates)
+            @Nullable TlsContext tlsContext,
+            boolean isLoopbackOnly)
             throws IOException {
         InetSocketAddress local = new InetSocketAddress(address.host(), address.port());
         if (local.isUnresolved()) {
@@ -60,20 +62,17 @@ public record TransportState(Channel listening, InboundConnections inboundConnec
             throw new IOException(
                     "cannot listen on " + address + ": " + bound.cause().getMessage(), bound.cause());
         }
-        if (certificates != null) {
+        if (tlsContext != null) {
             try {
-                certificates.begin(() -> HandshakeIdentity.node(receiver.hello(0)));
+                tlsContext.begin(() -> HandshakeIdentity.node(receiver.hello(0)));
             } catch (Throwable failure) { // for example, a thread cannot be created
                 loops.close();
-                certificates.close();
+                tlsContext.close();
                 throw failure;
             }
         }
-        if (!local.getAddress().isLoopbackAddress()) {
-            warnOfPlaintext(address, certificates);
-        }
-        Resolver resolver = new Resolver("paxos-netty-resolver");
-        PeerLink.Shared links = new PeerLink.Shared(options, loops, resolver, receiver, certificates);
+        Resolver resolver = new Resolver("paxos-netty-resolver", isLoopbackOnly);
+        PeerLink.Shared links = new PeerLink.Shared(options, loops, resolver, receiver, tlsContext);
         inboundConnections.relayWith(links);
         return new TransportState(bound.channel(), inboundConnections, links);
     }
@@ -85,19 +84,6 @@ public record TransportState(Channel listening, InboundConnections inboundConnec
                         + " for that in the container's memory",
                 DirectMemoryLimit.bytes(),
                 (DirectMemoryLimit.neededBytes(options) + (1 << 20) - 1) >> 20);
-    }
-
-    private static void warnOfPlaintext(HostPort address, @Nullable Certificates certificates) {
-        if (certificates == null || certificates.plainToo()) {
-            LOG.warn(
-                    "connections to {} do not require TLS: anyone who can reach this port can read and"
-                            + " change all data, as a client or by impersonating a member. Keep the port inside a"
-                            + " trusted network, or {}",
-                    address,
-                    certificates == null
-                            ? "give all members certificates (NettyTransport.tls)"
-                            : "start without Tls.withPlainToo once all members and clients have certificates");
-        }
     }
 
     /** Begins to accept connections. */
@@ -119,9 +105,9 @@ public record TransportState(Channel listening, InboundConnections inboundConnec
         inboundConnections.closeAll();
         links.resolver().close();
         loops().close();
-        Certificates certificates = links.certificates();
-        if (certificates != null) {
-            certificates.close();
+        TlsContext tlsContext = links.tlsContext();
+        if (tlsContext != null) {
+            tlsContext.close();
         }
     }
 }

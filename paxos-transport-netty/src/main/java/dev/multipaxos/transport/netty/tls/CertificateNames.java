@@ -39,7 +39,8 @@ public record CertificateNames(
         Set<String> clients,
         List<String> machines,
         AcceptedNames accepted,
-        String all) {
+        String all)
+        implements PeerIdentity {
 
     private static final Pattern NAME =
             Pattern.compile("(?i:multipaxos)://([^/?#\\s]+)/(?:node/([1-9]\\d{0,8})|client/([^/?#\\s]+))");
@@ -162,10 +163,7 @@ public record CertificateNames(
         }
     }
 
-    /**
-     * {@return why this certificate identifies neither a node nor a client; null if it has a valid identity} The
-     * message is shown on both sides of the connection.
-     */
+    @Override
     public @Nullable String identityProblem() {
         if (!machines.isEmpty()) {
             return isMember() || firstMatch(accepted.clients()) != null
@@ -182,7 +180,7 @@ public record CertificateNames(
                 : null;
     }
 
-    /** {@return why this is not a node's certificate; null if it is} Both sides see the message. */
+    @Override
     public @Nullable String noNode() {
         if (isJudgedByPatterns()) {
             return machineProblem();
@@ -190,7 +188,7 @@ public record CertificateNames(
         return nodes.isEmpty() ? "a certificate for " + all + " names no node of cluster " + cluster : null;
     }
 
-    /** {@return why this is not the given node's certificate; null if it is} Both sides see the message. */
+    @Override
     public @Nullable String problem(int node) {
         if (isJudgedByPatterns()) {
             return machineProblem();
@@ -206,6 +204,7 @@ public record CertificateNames(
      * {@return the client's name} A node that connects as a client is named {@code node/ID}, or
      * {@code node/NAME} with a machine certificate. No other client can have such a name.
      */
+    @Override
     public String client() {
         if (!machines.isEmpty()) {
             String member = firstMatch(accepted.members());

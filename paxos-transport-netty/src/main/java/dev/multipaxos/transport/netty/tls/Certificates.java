@@ -4,40 +4,29 @@ import dev.multipaxos.spi.CertificateStatus;
 import dev.multipaxos.transport.netty.io.OwnThread;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.PeerText;
-import io.netty.buffer.ByteBufAllocator;
-import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntSupplier;
-import javax.net.ssl.SSLParameters;
-import javax.net.ssl.SSLPeerUnverifiedException;
-import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The certificates of a node or client. This class creates TLS handlers, extracts the identities from peer
- * certificates, and reloads the files when they change. An existing connection keeps the certificates that it started
- * with.
+ * TLS with certificates from files, which are reloaded when they change. An existing connection keeps the certificates
+ * that it started with.
  *
  * Thread-safe. Only one thread polls the files.
  */
-public final class Certificates implements AutoCloseable {
+public final class Certificates extends TlsContext {
 
     private static final OneLineLog LOG = OneLineLog.of(Certificates.class);
 
-    /** The maximum wait for the TLS close notification to be flushed to a peer that does not read it. */
-    private static final long CLOSE_NOTIFY_MILLIS_MAX = 500;
-
     private final TlsSettings settings;
-    private final TlsThreads threads;
     private final ExpiryWarnings warnings = new ExpiryWarnings(LOG);
     private volatile LoadedTlsContext loadedTlsContext;
     private volatile CertificateStatus status;
@@ -59,12 +48,12 @@ public final class Certificates implements AutoCloseable {
      * @throws IOException if a file is invalid; the message gives the file and the remedy
      */
     public static Certificates load(TlsSettings settings, String threadPrefix) throws IOException {
-        return OwnThread.call(threadPrefix + "-start", () -> new Certificates(settings, threadPrefix + "-tls"));
+        return OwnThread.call(threadPrefix + "-start", () -> new Certificates(settings, threadPrefix));
     }
 
-    private Certificates(TlsSettings settings, String threadNames) throws IOException {
+    private Certificates(TlsSettings settings, String threadPrefix) throws IOException {
+        super(settings.policy(), threadPrefix);
         this.settings = settings;
-        this.threads = new TlsThreads(threadNames);
         this.contents = contents();
         this.loadedTlsContext = LoadedTlsContext.of(settings, contents);
         this.status = new CertificateStatus(validity(loadedTlsContext, settings.files()), "");
@@ -83,10 +72,7 @@ public final class Certificates implements AutoCloseable {
                 .toList();
     }
 
-    /**
-     * {@return the status of the certificates} The status lists the certificates in use, and any problem that a restart
-     * with the current files would run into. This method does not block.
-     */
+    @Override
     public CertificateStatus status() {
         return status;
     }
@@ -130,11 +116,8 @@ public final class Certificates implements AutoCloseable {
         return read;
     }
 
-    /**
-     * Logs any problem with the certificates, and starts polling the files periodically.
-     *
-     * @param self supplies this node's id; 0 for a client, or while the id is unknown
-     */
+    /** Logs any problem with the certificates, and starts polling the files periodically. */
+    @Override
     public void begin(IntSupplier self) {
         node = self;
         String flaw = flaw(loadedTlsContext);
@@ -147,7 +130,7 @@ public final class Certificates implements AutoCloseable {
         }
         publishStatus();
         warnings.warnIfDue(loadedTlsContext.credentials(), files());
-        threads.repeat(this::pollFiles, settings.checkEvery());
+        threads().repeat(this::pollFiles, settings.checkEvery());
     }
 
     /** {@return why peers would reject this process's certificate; null if they would accept it} */
@@ -224,58 +207,33 @@ public final class Certificates implements AutoCloseable {
                         .toList());
     }
 
-    /** {@return whether plaintext connections are also accepted and opened} */
-    public boolean plainToo() {
-        return settings.plainToo();
-    }
-
     /** {@return the certificate that is presented to peers} */
     public X509Certificate own() {
         return loadedTlsContext.credentials().certificate();
     }
 
-    /** {@return the node id in this process's certificate; 0 if it names none or several} */
+    @Override
     public int certifiedNode() {
         Set<Integer> nodes = loadedTlsContext.names().nodes();
         return nodes.size() == 1 ? nodes.iterator().next() : 0;
     }
 
-    /** {@return the TLS handler for an inbound connection} */
-    SslHandler inboundHandler(ByteBufAllocator allocator) {
-        return handler(loadedTlsContext.serverContext(), allocator);
-    }
-
-    /** {@return the TLS handler for an outbound connection} */
-    public SslHandler outboundHandler(ByteBufAllocator allocator) {
-        return handler(loadedTlsContext.clientContext(), allocator);
-    }
-
-    private SslHandler handler(SslContext context, ByteBufAllocator allocator) {
-        AtomicBoolean hasFailed = new AtomicBoolean();
-        SslHandler handler = context.newHandler(allocator, threads.unless(hasFailed::get));
-        var unused = handler.handshakeFuture().addListener(done -> hasFailed.set(!done.isSuccess()));
-        SSLParameters parameters = handler.engine().getSSLParameters();
-        parameters.setEndpointIdentificationAlgorithm(""); // The node's identity is verified instead of its host name.
-        handler.engine().setSSLParameters(parameters);
-        handler.setHandshakeTimeoutMillis(0); // The connection's handshake deadline also covers the TLS handshake.
-        handler.setCloseNotifyFlushTimeoutMillis(CLOSE_NOTIFY_MILLIS_MAX);
-        return handler;
-    }
-
-    /** {@return the identities in the certificate that the peer presented} */
-    public CertificateNames names(SSLSession session) throws SSLPeerUnverifiedException {
-        X509Certificate shown = (X509Certificate) session.getPeerCertificates()[0];
-        return CertificateNames.of(shown, loadedTlsContext.names().cluster(), settings.accepted());
-    }
-
-    /** {@return the threads that do the work of handshakes} */
-    public TlsThreads threads() {
-        return threads;
-    }
-
-    /** Stops the handshake threads. Called after every connection is closed. */
     @Override
-    public void close() {
-        threads.close();
+    SslContexts contexts() {
+        return loadedTlsContext.contexts();
+    }
+
+    @Override
+    PeerIdentity identify(X509Certificate trusted) {
+        return CertificateNames.of(trusted, loadedTlsContext.names().cluster(), settings.accepted());
+    }
+
+    @Override
+    String explainDistrust(String alert) {
+        Instant expiry = own().getNotAfter().toInstant();
+        return expiry.isBefore(Instant.now())
+                ? "this side's certificate has expired, on " + expiry
+                : "it does not trust this side's certificate (" + alert + "). It must trust the CA "
+                        + CertificateNames.issuer(own());
     }
 }

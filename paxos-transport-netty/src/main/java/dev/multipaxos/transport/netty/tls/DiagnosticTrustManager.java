@@ -61,8 +61,11 @@ public final class DiagnosticTrustManager extends X509ExtendedTrustManager {
 
         UntrustedCertificateException(X509Certificate certificate, CertificateException why) {
             super(
-                    "the certificate of " + CertificateNames.subject(certificate) + ", issued by "
-                            + CertificateNames.issuer(certificate) + ", is not trusted: " + TlsDiagnostics.why(why),
+                    DerivedCertificate.owner(certificate) != null
+                            ? "it uses a secret or token, but this side uses certificates: configure both sides in the same way"
+                            : "the certificate of " + CertificateNames.subject(certificate) + ", issued by "
+                                    + CertificateNames.issuer(certificate) + ", is not trusted: "
+                                    + TlsDiagnostics.why(why),
                     why.getCause()); // The JDK uses this cause to select the TLS alert that it sends.
         }
     }

@@ -1,13 +1,8 @@
 package dev.multipaxos.transport.netty.tls;
 
-import io.netty.handler.ssl.ClientAuth;
-import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
-import java.security.cert.X509Certificate;
 import java.util.List;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -18,26 +13,16 @@ import org.jspecify.annotations.Nullable;
  * @param credentials the key and the certificates
  * @param names the identities in this process's certificate
  * @param diagnosticTrustManager validates peer certificates
- * @param serverContext the TLS context for inbound connections
- * @param clientContext the TLS context for outbound connections
  */
 public record LoadedTlsContext(
         Credentials credentials,
         CertificateNames names,
         DiagnosticTrustManager diagnosticTrustManager,
-        SslContext serverContext,
-        SslContext clientContext) {
+        SslContexts contexts) {
 
     private static final String CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
     private static final String ANY_USAGE = "2.5.29.37.0";
     private static final String[] PROTOCOLS = {"TLSv1.3", "TLSv1.2"};
-
-    /**
-     * Netty would choose BoringSSL if netty-tcnative is on the class path. That provider fails with Ed25519 and P-521
-     * keys, even if only the peer has such a key. Checking the local key therefore cannot show whether BoringSSL would
-     * work, so the JDK's provider is always used.
-     */
-    private static final SslProvider PROVIDER = SslProvider.JDK;
 
     /**
      * Parses the contents of the files.
@@ -49,22 +34,11 @@ public record LoadedTlsContext(
         Credentials credentials = files.read(contents);
         CertificateNames names =
                 CertificateNames.own(credentials.certificate(), files.certificateFile(), settings.accepted());
-        X509Certificate[] chain = credentials.chain().toArray(X509Certificate[]::new);
         try {
             DiagnosticTrustManager diagnosticTrustManager = new DiagnosticTrustManager(credentials.authorities());
-            SslContext serverContext = SslContextBuilder.forServer(credentials.key(), chain)
-                    .trustManager(diagnosticTrustManager)
-                    .clientAuth(ClientAuth.REQUIRE)
-                    .sslProvider(PROVIDER)
-                    .protocols(PROTOCOLS)
-                    .build();
-            SslContext clientContext = SslContextBuilder.forClient()
-                    .keyManager(credentials.key(), chain)
-                    .trustManager(diagnosticTrustManager)
-                    .sslProvider(PROVIDER)
-                    .protocols(PROTOCOLS)
-                    .build();
-            return new LoadedTlsContext(credentials, names, diagnosticTrustManager, serverContext, clientContext);
+            SslContexts contexts =
+                    SslContexts.of(credentials.key(), credentials.chain(), diagnosticTrustManager, PROTOCOLS);
+            return new LoadedTlsContext(credentials, names, diagnosticTrustManager, contexts);
         } catch (GeneralSecurityException | SSLException | IllegalArgumentException e) {
             throw new IOException("cannot set up TLS with " + files.paths() + ": " + e.getMessage(), e);
         }

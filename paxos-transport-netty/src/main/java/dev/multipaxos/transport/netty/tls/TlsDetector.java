@@ -14,10 +14,10 @@ public final class TlsDetector extends ByteToMessageDecoder {
 
     private static final int BYTES = 2;
 
-    private final Certificates certificates;
+    private final TlsContext tlsContext;
 
-    public TlsDetector(Certificates certificates) {
-        this.certificates = certificates;
+    public TlsDetector(TlsContext tlsContext) {
+        this.tlsContext = tlsContext;
     }
 
     @Override
@@ -26,7 +26,7 @@ public final class TlsDetector extends ByteToMessageDecoder {
             return;
         }
         if (FrameDecoder.beginsWithTls(in)) {
-            context.pipeline().replace(this, null, certificates.inboundHandler(context.alloc()));
+            context.pipeline().replace(this, null, tlsContext.inboundHandler(context.alloc()));
         } else {
             context.pipeline().remove(this);
         }

@@ -6,8 +6,6 @@ import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.CertificateNotYetValidException;
-import java.security.cert.X509Certificate;
-import java.time.Instant;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.regex.Matcher;
@@ -31,13 +29,13 @@ public final class TlsDiagnostics {
     /**
      * Explains a TLS failure.
      * @param failure the exception from Netty or the JDK
-     * @param own this process's certificate
+     * @param own this side's TLS
      * @return a message without the peer's address
      */
-    public static String text(Throwable failure, X509Certificate own) {
+    public static String text(Throwable failure, TlsContext own) {
         String alert = alert(failure);
         if (failure instanceof NotSslRecordException) {
-            return "it does not use TLS, but this side does: give it a certificate too. While a cluster"
+            return "it does not use TLS, but this side does: give it the secret or a certificate too. While a cluster"
                     + " migrates to TLS, its members need Tls.withPlainToo(true)";
         } else if (alert != null) {
             return "it rejected the TLS handshake: " + meaning(alert, own) + ". See its log for details";
@@ -67,16 +65,12 @@ public final class TlsDiagnostics {
 
     /**
      * Interprets an alert. The JDK's alerts reveal little more than that a certificate was rejected, so the likely
-     * cause is derived from this process's own certificate.
+     * cause is derived from this side's own credentials.
      */
-    private static String meaning(String alert, X509Certificate own) {
+    private static String meaning(String alert, TlsContext own) {
         return switch (alert) {
             case "certificate_unknown", "unknown_ca", "bad_certificate", "certificate_expired" ->
-                own.getNotAfter().toInstant().isBefore(Instant.now())
-                        ? "this side's certificate has expired, on "
-                                + own.getNotAfter().toInstant()
-                        : "it does not trust this side's certificate (" + alert + "). It must trust the CA "
-                                + CertificateNames.issuer(own);
+                own.explainDistrust(alert);
             case "certificate_required" -> "this side presented no certificate";
             case "protocol_version" -> "the two sides have no TLS version in common";
             default -> alert;

@@ -54,8 +54,8 @@ class ResolverTest {
     private CompletableFuture<InetSocketAddress> resolve(String text) {
         CompletableFuture<InetSocketAddress> answer = new CompletableFuture<>();
         resolver.resolve(HostPort.parse(text), 0, loops.next(), (found, trouble) -> {
-            if (trouble != null) {
-                answer.completeExceptionally(trouble);
+            if (found == null) {
+                answer.completeExceptionally(new UnknownHostException(trouble));
             } else {
                 answer.complete(found);
             }

@@ -29,7 +29,7 @@ class SlowNamesTest {
     private final List<String> lookups = new CopyOnWriteArrayList<>();
     private final CompletableFuture<Boolean> testEnded = new CompletableFuture<>();
     private final EventLoops loops = new EventLoops(1, false, false, "slow-names", Level.DEBUG);
-    private final Resolver resolver = new Resolver("slow-names-resolver", host -> {
+    private final Resolver resolver = new Resolver("slow-names-resolver", false, host -> {
         lookups.add(host);
         if (hanging.contains(host)) {
             testEnded.join();

@@ -8,6 +8,7 @@ import dev.multipaxos.transport.netty.io.FrameDecoder;
 import dev.multipaxos.transport.netty.io.FrameException;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.io.RawSocket;
+import dev.multipaxos.transport.netty.tls.DerivedIdentity.Role;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -29,8 +30,8 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
 /**
- * The fuzz target that {@code bin/nightly fuzz} runs for this module. It covers the parsers for frames, addresses and
- * the names in certificates. Every build also runs this target on the seed inputs and on the inputs that the fuzzer
+ * The fuzz target that {@code bin/nightly fuzz} runs for this module. It covers the parsers for frames, addresses,
+ * tokens and the names in certificates. Every build also runs this target on the seed inputs and on the inputs that the fuzzer
  * found earlier.
  */
 public final class FuzzedInputTest {
@@ -54,6 +55,7 @@ public final class FuzzedInputTest {
     public static void fuzzerTestOneInput(byte[] bytes) {
         checkFrames(bytes);
         checkAddress(new String(bytes, StandardCharsets.UTF_8));
+        checkTokens(new String(bytes, StandardCharsets.UTF_8));
         checkCertificate(bytes);
     }
 
@@ -104,6 +106,15 @@ public final class FuzzedInputTest {
         }
     }
 
+    /** Checks that a token has only one spelling, and that an error is one of the fixed texts, which show no input. */
+    private static void checkTokens(String text) {
+        try {
+            assertThat(Token.parse(text).stream().map(Token::text)).isEqualTo(SharedKey.entries(text, "token"));
+        } catch (IllegalArgumentException e) {
+            assertThat(e).message().matches("the token (is empty|does not start with|is incomplete)[ -~]{40,140}");
+        }
+    }
+
     private static void checkCertificate(byte[] bytes) {
         X509Certificate certificate;
         try {
@@ -112,6 +123,7 @@ public final class FuzzedInputTest {
         } catch (CertificateException e) {
             return; // The JDK's parser is not under test.
         }
+        DerivedCertificate.owner(certificate);
         CertificateNames.of(certificate, "shop", AcceptedNames.NONE);
         try {
             assertThat(CertificateNames.own(certificate, Path.of("cert.pem"), AcceptedNames.NONE)
@@ -134,6 +146,10 @@ public final class FuzzedInputTest {
         seeds.add(new Authority("an authority")
                 .sign("multipaxos://shop/node/1", "multipaxos://shop/client/till")
                 .certificate()
+                .getEncoded());
+        Token token = Secret.parse("s".repeat(32)).getFirst().token(new DerivedIdentity(Role.OPERATOR, "a.b"));
+        seeds.add((token.text() + " ,\r\n" + token.text()).getBytes(StandardCharsets.UTF_8));
+        seeds.add(DerivedCertificate.create(token.identity(), Ed25519.keys(token.seed()))
                 .getEncoded());
         if (Files.exists(FOUND)) {
             try (Stream<Path> found = Files.list(FOUND)) {

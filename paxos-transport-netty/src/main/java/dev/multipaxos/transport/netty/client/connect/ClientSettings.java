@@ -1,7 +1,7 @@
 package dev.multipaxos.transport.netty.client.connect;
 
 import dev.multipaxos.transport.netty.io.HostPort;
-import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.transport.netty.tls.TlsContext;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param retryInterval how long the client waits for a response before it tries another server
  * @param keepAliveInterval how long a session may be idle before the client sends a keep-alive
  * @param nativeEpoll whether to use Linux's epoll where it is available
- * @param certificates the TLS context, or null for plaintext
+ * @param tlsContext the TLS context, or null for plaintext
+ * @param isLoopbackOnly whether the client may connect only to loopback addresses
  */
 public record ClientSettings(
         String builder,
@@ -36,7 +37,8 @@ public record ClientSettings(
         Duration retryInterval,
         Duration keepAliveInterval,
         boolean nativeEpoll,
-        @Nullable Certificates certificates) {
+        @Nullable TlsContext tlsContext,
+        boolean isLoopbackOnly) {
 
     /** The cap on all timeouts. One day is long enough in practice, and keeps the nanoseconds from overflowing. */
     public static final Duration DEADLINE_MAX = Duration.ofDays(1);

@@ -1,7 +1,7 @@
 package dev.multipaxos.transport.netty.client.connect;
 
 import dev.multipaxos.transport.netty.io.HostPort;
-import dev.multipaxos.transport.netty.tls.Certificates;
+import dev.multipaxos.transport.netty.tls.TlsContext;
 import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.PeerText;
@@ -57,16 +57,16 @@ public final class ConnectionAttempt implements ServerConnection.Listener {
         this.member = member;
         this.link = link;
         this.owner = owner;
-        this.usesTls = dialer.settings().certificates() != null;
+        this.usesTls = dialer.settings().tlsContext() != null;
     }
 
     /** Resolves the server's name and connects. {@code turn} selects among several addresses of the name. */
     void start(int turn) {
-        dialer.resolve(server, turn, resolved -> {
+        dialer.resolve(server, turn, (resolved, problem) -> {
             if (resolved != null) {
                 start(resolved);
             } else if (!ended) {
-                onError("its name cannot be resolved");
+                onError(problem);
                 fail();
             }
         });
@@ -83,7 +83,7 @@ public final class ConnectionAttempt implements ServerConnection.Listener {
                 channel -> {
                     ServerConnection made = new ServerConnection(member, channel, dialer.settings(), link, this);
                     connection = made;
-                    made.installOutbound(channel, usesTls ? dialer.settings().certificates() : null);
+                    made.installOutbound(channel, usesTls ? dialer.settings().tlsContext() : null);
                 },
                 cause -> {
                     error = FileErrors.explain(cause);
@@ -186,8 +186,8 @@ public final class ConnectionAttempt implements ServerConnection.Listener {
 
     @Override
     public boolean fallsBackToPlaintext() {
-        Certificates certificates = dialer.settings().certificates();
-        retriesInPlaintext = certificates != null && certificates.plainToo();
+        TlsContext tlsContext = dialer.settings().tlsContext();
+        retriesInPlaintext = tlsContext != null && tlsContext.plainToo();
         return retriesInPlaintext;
     }
 

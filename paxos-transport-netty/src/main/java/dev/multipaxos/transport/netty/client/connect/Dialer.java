@@ -7,6 +7,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -58,9 +59,9 @@ public class Dialer {
         return settings.retryInterval().toNanos();
     }
 
-    /** Resolves a server's name. The callback runs on the event loop, and receives null if the name is unknown. */
-    public void resolve(HostPort server, int attempt, Consumer<@Nullable InetSocketAddress> resolved) {
-        resolver.resolve(server, attempt, loop, (address, failure) -> resolved.accept(address));
+    /** Resolves a server's name. The callback runs on the event loop, as in {@link Resolver#resolve}. */
+    public void resolve(HostPort server, int attempt, BiConsumer<@Nullable InetSocketAddress, String> resolved) {
+        resolver.resolve(server, attempt, loop, resolved);
     }
 
     /** Records a connection to a member at the address that the member itself announces. */

@@ -5,7 +5,7 @@ import dev.multipaxos.transport.netty.NettyOptions;
 import dev.multipaxos.transport.netty.connection.Connection;
 import dev.multipaxos.transport.netty.io.Frame;
 import dev.multipaxos.transport.netty.io.FrameException;
-import dev.multipaxos.transport.netty.tls.CertificateNames;
+import dev.multipaxos.transport.netty.tls.PeerIdentity;
 import dev.multipaxos.wire.ErrorCode;
 import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.wire.RefusalTexts;
@@ -104,7 +104,7 @@ public final class ServerConnection extends Connection {
 
     @Override
     public void onOpen(ChannelHandlerContext context) {
-        CertificateNames names = names();
+        PeerIdentity names = names();
         String stranger = names == null ? null : names.noNode();
         if (stranger != null) {
             listener.onError(stranger);
@@ -141,7 +141,7 @@ public final class ServerConnection extends Connection {
     }
 
     private @Nullable String problem(Hello.Member member) {
-        CertificateNames names = names();
+        PeerIdentity names = names();
         if (isRelayed && member.from() != requestedMember) {
             return "it relayed the connection to node " + member.from() + " instead of node " + requestedMember;
         }

@@ -125,7 +125,7 @@ final class NearestMemberSelector implements ServerLink.Choice {
 
         void start(List<HostPort> candidates) {
             for (HostPort server : candidates) {
-                connector.resolve(server, 0, address -> {
+                connector.resolve(server, 0, (address, _) -> {
                     if (address == null) {
                         drop();
                     } else if (!finished) {
@@ -147,7 +147,7 @@ final class NearestMemberSelector implements ServerLink.Choice {
                     channel -> {
                         channels.add(channel);
                         new ServerConnection(0, channel, settings, null, new Runner(server))
-                                .installOutbound(channel, settings.certificates());
+                                .installOutbound(channel, settings.tlsContext());
                     },
                     cause -> drop());
         }

@@ -66,7 +66,7 @@ class ConnectionRaceTest implements ConnectionUser {
         Duration wait = ofSeconds(2);
         List<HostPort> seeds = List.of(MemoryNetwork.address(BALANCER));
         ClientSettings settings = new ClientSettings(
-                "client", seeds, 1, 10, 1 << 20, 1 << 10, 1 << 20, wait, wait, wait, wait, false, null);
+                "client", seeds, 1, 10, 1 << 20, 1 << 10, 1 << 20, wait, wait, wait, wait, false, null, false);
         return new Dialer(settings, network.loops, network.loop, new Resolver("unused"));
     }
 
