@@ -54,7 +54,7 @@ class TlsPageTest {
     void run_the_commands_of_the_page() throws IOException, InterruptedException {
         assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is needed to make certificates");
         for (Page.Block block : Page.read(PAGE).blocks()) {
-            if (block.language().equals("sh")) {
+            if (block.language().equals("sh") && !block.text().contains("paxos ")) { // A drill runs those.
                 run("set -e\n" + block.text());
             }
         }
@@ -86,18 +86,16 @@ class TlsPageTest {
         return named(name).withMembers("*.member.orders").withClients("*.client.orders");
     }
 
-    private PaxosNode<Long, Long> startMachine(
-            String name, List<String> addresses, String ownAddress, Path directory, boolean isFirstStart) {
+    private PaxosNode<Long, Long> startMachine(String name, List<String> addresses, String ownAddress, Path directory) {
         Tls tls = Tls.pem(files.resolve(name + ".pem"), files.resolve(name + ".key"), files.resolve("ca.pem"))
                 .withMembers("*.member.orders")
-                .withClients("*.client.orders");
-        PaxosNode<Long, Long> node = PaxosNode.builder(new Counter(), Codec.int64(), Codec.int64())
+                .withClients("*.client.orders")
+                .withOperators("operator.client.orders");
+        return PaxosNode.builder(new Counter(), Codec.int64(), Codec.int64())
                 .cluster("orders", addresses, ownAddress)
-                .allowBootstrap(isFirstStart)
                 .storage(FileStorage.at(directory))
                 .transport(NettyTransport.tls(tls))
                 .start();
-        return node;
     }
 
     private void start(int id, NettyTransport transport) {
@@ -134,7 +132,7 @@ class TlsPageTest {
     @Test
     void every_message_in_the_handshake_table_is_covered_by_a_test() throws IOException {
         StringBuilder tests = new StringBuilder();
-        for (String name : new String[] {"TlsTest", "RenewedCertificatesTest"}) {
+        for (String name : new String[] {"TlsTest", "SecretTlsTest", "RenewedCertificatesTest"}) {
             for (Path source : Page.files("/" + name + ".java")) {
                 tests.append(Files.readString(source).replaceAll("\"\\s*\\+\\s*\"", ""));
             }
@@ -153,7 +151,7 @@ class TlsPageTest {
     void a_cluster_starts_with_machine_certificates_and_reuses_one_to_replace_a_lost_disk() {
         for (int i = 1; i <= 3; i++) {
             Path directory = files.resolve("data-" + i);
-            nodes.put(i, startMachine("db" + i + ".member", List.of(addresses), addresses[i - 1], directory, true));
+            nodes.put(i, startMachine("db" + i + ".member", List.of(addresses), addresses[i - 1], directory));
         }
         add();
         nodes.values().forEach(Cluster::awaitBootstrapped);
@@ -162,14 +160,19 @@ class TlsPageTest {
         lost.close();
 
         PaxosNode<Long, Long> replacement =
-                startMachine("db3.member", List.of(addresses), addresses[2], files.resolve("new-disk"), false);
+                startMachine("db3.member", List.of(addresses), addresses[2], files.resolve("new-disk"));
         nodes.put(3, replacement);
 
         Cluster.await(LONG, () -> replacement.status().membership().members().contains(4));
         assertThat(replacement.status().membership().members()).hasSize(3).doesNotContain(lostId);
         try (PaxosClient<Long, Long> billing =
-                client().tls(machine("billing.client")).start()) {
+                        client().tls(machine("billing.client")).start();
+                PaxosClient<Long, Long> operator =
+                        client().tls(machine("operator.client")).start()) {
             add(billing);
+            assertThatThrownBy(() -> billing.members().remove(4).future().join())
+                    .hasMessageContaining("client billing.client.orders may not change the members");
+            assertThat(operator.members().remove(4).future().join()).hasSize(2);
         }
     }
 
@@ -212,31 +215,31 @@ class TlsPageTest {
 
     @Test
     @Tag("slow")
-    void the_example_authorizer_permits_and_denies_the_documented_actions() {
+    void the_example_authorizer_permits_and_denies_the_documented_actions() throws IOException {
+        Tls secret = Tls.secret(Files.readString(files.resolve("secret")));
         for (int id = 1; id <= 3; id++) {
-            start(id, withExampleAuthorizer(machine("db" + id + ".member")));
+            start(id, withExampleAuthorizer(secret));
         }
         try (PaxosClient<Long, Long> billing =
-                        client().tls(machine("billing.client")).start();
+                        client().tls(Tls.token(secret.clientToken("billing"))).start();
                 PaxosClient<Long, Long> operator =
-                        client().tls(machine("operator.client")).start();
-                PaxosClient<Long, Long> member =
-                        client().tls(machine("db2.member")).start()) {
+                        client().tls(Tls.token(secret.clientToken("ann"))).start();
+                PaxosClient<Long, Long> member = client().tls(secret).start()) {
             add(billing);
             assertThat(member.read(Consistency.LINEARIZABLE, 0L, LONG).join()).isEqualTo(sum);
             assertThatThrownBy(() -> member.propose(1L, LONG).join())
-                    .hasMessageContaining("client node/db2.member.orders may not propose commands");
+                    .hasMessageContaining("client node/member may not propose commands");
             assertThatThrownBy(() -> billing.members().remove(3).future().join())
-                    .hasMessageContaining("client billing.client.orders may not change the members");
+                    .hasMessageContaining("client billing may not change the members");
             assertThat(operator.members().remove(3).future().join()).containsExactly(1, 2);
         }
     }
 
     private static NettyTransport withExampleAuthorizer(Tls tls) {
         NettyTransport transport = NettyTransport.tls(tls).withAuthorizer((client, action) -> switch (action) {
-            case PROPOSE -> client.equals("billing.client.orders");
+            case PROPOSE -> client.equals("billing");
             case READ -> true;
-            case CHANGE_MEMBERS, OPERATE -> client.equals("operator.client.orders");
+            case CHANGE_MEMBERS, OPERATE -> client.equals("ann");
         });
         return transport;
     }
