@@ -9,10 +9,16 @@ import dev.multipaxos.spi.Authorizer.Action;
  */
 public record Caller(String name, Authorizer authorizer) {
 
-    /** An anonymous client that may perform every action. */
-    public static final Caller ANYBODY = new Caller("", (client, action) -> true);
-
+    private static final Authorizer ALL = (client, action) -> true;
     private static final Authorizer DEFAULT = (client, action) -> action == Action.PROPOSE || action == Action.READ;
+
+    /** An anonymous client that may perform every action. */
+    public static final Caller ANYBODY = operator("");
+
+    /** {@return a client that may perform every action} */
+    public static Caller operator(String name) {
+        return new Caller(name, ALL);
+    }
 
     /**
      * {@return a client with the default permissions} It may propose, read, see the status and use the change feed. An
@@ -24,7 +30,12 @@ public record Caller(String name, Authorizer authorizer) {
 
     /** {@return whether the caller has at least the default permissions, and no authorizer of the application} */
     public boolean hasDefaultPermissions() {
-        return authorizer.equals(DEFAULT) || equals(ANYBODY);
+        return authorizer.equals(DEFAULT) || hasAllPermissions();
+    }
+
+    /** {@return whether the caller may perform every action, and has no authorizer of the application} */
+    public boolean hasAllPermissions() {
+        return authorizer.equals(ALL);
     }
 
     /** {@return whether the caller has the credentials of a member} */

@@ -38,7 +38,7 @@ public final class SqlDataSource implements DataSource {
     /**
      * Sets the URL for the connections that are opened from now on. Opening a connection validates it.
      *
-     * @param url the servers and settings, such as {@code jdbc:multipaxos://a:7001,b:7001?lockTimeout=5s}
+     * @param url the servers and settings, such as {@code jdbc:multipaxos://a:7001,b:7001?tlsToken=…}
      */
     public void setUrl(String url) {
         this.url = url;

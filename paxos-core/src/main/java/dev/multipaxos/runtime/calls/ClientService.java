@@ -162,7 +162,7 @@ public final class ClientService implements Deadlines.Task {
         Consumer<ClientMessage.AdminResponse> reply = response -> ClientOutcomes.reply(mailbox, client.id, response);
         // Members ask each other for their status to find out whether one of them can be stopped.
         boolean maySee = client.caller.isMember() || client.caller.hasDefaultPermissions();
-        if ((request.isForStatus() && maySee) || client.caller.equals(Caller.ANYBODY)) {
+        if ((request.isForStatus() && maySee) || client.caller.hasAllPermissions()) {
             by.handle(request, reply);
         } else if (requestBudget.enterReserved(0)) {
             check.authorize(() -> Permission.refusal(client.caller, Action.OPERATE), (refusal, leads, known) -> {
@@ -185,7 +185,7 @@ public final class ClientService implements Deadlines.Task {
      * client repeats the request.
      */
     private void onChange(Client client, ChangeRequest changeRequest, int bytes, boolean leading, int leader) {
-        if (!leading || client.caller.equals(Caller.ANYBODY)) {
+        if (!leading || client.caller.hasAllPermissions()) {
             change(client, changeRequest, null, leading, leader);
         } else if (requestBudget.enterReserved(bytes)) {
             check.authorize(() -> Permission.refusal(client.caller, Action.CHANGE_MEMBERS), (refusal, leads, known) -> {

@@ -28,7 +28,7 @@ final class AuthorizerCalls implements PooledGroup {
      * @param unrestricted the result for such a caller
      */
     <T> boolean check(Caller caller, T unrestricted, Supplier<T> work, Consumer<T> then) {
-        if (caller.equals(Caller.ANYBODY)) {
+        if (caller.hasAllPermissions()) {
             then.accept(unrestricted);
             return true;
         }

@@ -176,7 +176,7 @@ final class OperatorRequests {
      */
     private @Nullable Denial refusalForAllGroups(Caller caller, Action action) {
         Denial refusal = Permission.refusal(caller, action);
-        if (refusal != null || caller.equals(Caller.ANYBODY)) {
+        if (refusal != null || caller.hasAllPermissions()) {
             return refusal;
         }
         return host.catalog().groups().stream().allMatch(entry -> isPermitted(caller, action, entry))

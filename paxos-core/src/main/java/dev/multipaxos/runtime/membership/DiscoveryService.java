@@ -45,7 +45,7 @@ record DiscoveryService(
         if (!request.wantsId()) {
             return CompletableFuture.completedFuture(state);
         }
-        // A client must not get a node id. A caller without a name has all permissions, or has connected without TLS.
+        // A client must not get a node id. A caller without a name has connected without TLS, and cannot be checked.
         String problem = caller.name().isEmpty() || caller.isMember()
                 ? ids.problem()
                 : "the token or certificate of " + caller.name() + " identifies a client, not a member";

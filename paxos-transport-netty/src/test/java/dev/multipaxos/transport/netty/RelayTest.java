@@ -141,10 +141,9 @@ class RelayTest {
 
         assertThat(relayed(Tls.token(secret.clientToken("billing")), relay, member))
                 .isEqualTo(Caller.client("billing"));
-        for (Tls operator :
-                List.of(secret, Tls.token(secret.operatorToken("billing")), Tls.token(secret.clientToken("listed")))) {
-            assertThat(relayed(operator, relay, member)).isEqualTo(Caller.ANYBODY);
-        }
+        assertThat(relayed(Tls.token(secret.operatorToken("billing")), relay, member)).isEqualTo(Caller.operator("billing"));
+        assertThat(relayed(Tls.token(secret.clientToken("listed")), relay, member)).isEqualTo(Caller.operator("listed"));
+        assertThat(relayed(secret, relay, member)).isEqualTo(Caller.operator("node/member"));
     }
 
     private Caller relayed(Tls tls, Member relay, Member member) throws Exception {

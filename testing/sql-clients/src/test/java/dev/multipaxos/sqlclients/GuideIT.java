@@ -49,7 +49,7 @@ class GuideIT {
             // In a member of the cluster:
             DataSource embedded = database.dataSource();
 
-            // In any other process, with a URL such as jdbc:multipaxos://a:7001,b:7001,c:7001
+            // In any other process, with a URL such as jdbc:multipaxos://a:7001,b:7001,c:7001?tlsToken=…
             DataSource remote = new SqlDataSource(url);
 
             try (Connection connection = remote.getConnection();
