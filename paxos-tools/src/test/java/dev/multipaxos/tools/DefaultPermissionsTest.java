@@ -57,7 +57,7 @@ class DefaultPermissionsTest {
                         Stream.of(
                                 "--at",
                                 at,
-                                "--timeout=60s",
+                                "--timeout=1h", // A denial must not wait for the timeout.
                                 caller.equals("secret") ? "--secret-file" : "--token-file",
                                 files.resolve(caller).toString()))
                 .toArray(String[]::new));

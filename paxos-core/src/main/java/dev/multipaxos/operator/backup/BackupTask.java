@@ -1,5 +1,6 @@
 package dev.multipaxos.operator.backup;
 
+import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.operator.BackupResult;
@@ -95,6 +96,11 @@ public final class BackupTask implements BackupWriter {
                 if (barrier.failure().isEmpty()) {
                     return barrier;
                 }
+            }
+            if (barriers.stream().map(Barrier::failure).allMatch(RefusalTexts::isDenial)) {
+                throw new PaxosException.Unavailable(barriers.stream()
+                        .map(barrier -> barrier.member().reachedAt() + ": " + barrier.failure())
+                        .collect(Collectors.joining("\n")));
             }
             Waits.pause(AdminClient.RETRY_MILLIS);
         } while (System.nanoTime() - deadline < 0);
