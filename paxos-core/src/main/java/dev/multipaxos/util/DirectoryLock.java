@@ -10,11 +10,9 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.FileAttribute;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,13 +63,12 @@ public final class DirectoryLock implements Closeable {
     }
 
     /**
-     * Locks a directory, and creates the lock file with the given attributes if it is missing.
+     * Locks a directory, and creates the lock file if it is missing.
      *
      * @return null if the directory is in use
      */
-    public static @Nullable DirectoryLock exclusive(Path directory, String file, FileAttribute<?>... attributes)
-            throws IOException {
-        return acquire(directory, file, false, attributes);
+    public static @Nullable DirectoryLock exclusive(Path directory, String file) throws IOException {
+        return acquire(directory, file, false);
     }
 
     /**
@@ -84,15 +81,14 @@ public final class DirectoryLock implements Closeable {
         return Files.exists(directory.resolve(file)) ? acquire(directory, file, true) : reserve(directory);
     }
 
-    private static @Nullable DirectoryLock acquire(
-            Path directory, String file, boolean shared, FileAttribute<?>... attributes) throws IOException {
+    private static @Nullable DirectoryLock acquire(Path directory, String file, boolean shared) throws IOException {
         DirectoryLock lock = reserve(directory);
         if (lock == null) {
             return null;
         }
         boolean isLocked = false;
         try {
-            isLocked = lock.tryLock(directory.resolve(file), shared, attributes);
+            isLocked = lock.tryLock(directory.resolve(file), shared);
             return isLocked ? lock : null;
         } finally {
             if (!isLocked) {
@@ -101,11 +97,8 @@ public final class DirectoryLock implements Closeable {
         }
     }
 
-    private synchronized boolean tryLock(Path file, boolean shared, FileAttribute<?>... attributes) throws IOException {
-        Set<StandardOpenOption> options = shared
-                ? Set.of(StandardOpenOption.READ)
-                : Set.of(StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
-        FileChannel opened = FileChannel.open(file, options, attributes);
+    private synchronized boolean tryLock(Path file, boolean shared) throws IOException {
+        FileChannel opened = shared ? FileChannel.open(file, StandardOpenOption.READ) : OwnerOnly.open(file);
         FileChannel unneeded = opened;
         try {
             Object openedKey = fileKey(file);
@@ -149,12 +142,12 @@ public final class DirectoryLock implements Closeable {
      *
      * @return false if another process has locked the directory meanwhile
      */
-    public synchronized boolean renew(FileAttribute<?>... attributes) throws IOException {
+    public synchronized boolean renew() throws IOException {
         if (path == null || !isLost()) {
             return true;
         }
         close(formerChannel); // That file may be back, and a process cannot lock a file twice.
-        return tryLock(path, false, attributes);
+        return tryLock(path, false);
     }
 
     /**

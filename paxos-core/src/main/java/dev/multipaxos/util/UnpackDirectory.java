@@ -29,7 +29,7 @@ public final class UnpackDirectory implements AutoCloseable {
 
     /** Creates a directory, and deletes those that this user's earlier processes have left in the same parent. */
     public static UnpackDirectory in(Path parent) throws IOException {
-        UnpackDirectory created = new UnpackDirectory(Files.createTempDirectory(parent, PREFIX));
+        UnpackDirectory created = new UnpackDirectory(OwnerOnly.createTempDirectory(parent, PREFIX));
         try (DirectoryStream<Path> others = Files.newDirectoryStream(parent, PREFIX + "*")) {
             for (Path other : others) {
                 if (created.replaces(other)) {

@@ -10,9 +10,9 @@ import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.rocksdb.RocksRecovery;
 import dev.multipaxos.sql.machine.SqlStateMachine;
 import dev.multipaxos.util.Directories;
+import dev.multipaxos.util.OwnerOnly;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -168,14 +168,12 @@ final class RecoverableStores implements SurvivingStores, Closeable {
     private Path sqlCopy(Path directory) throws IOException {
         Path copy = sqlCopies.get(directory);
         if (copy == null) {
-            copy = Files.createTempDirectory("paxos-recover-").toRealPath();
+            copy = OwnerOnly.createTempDirectory("paxos-recover-").toRealPath();
             try {
                 for (Path file : Directories.list(directory)) {
                     String name = String.valueOf(file.getFileName());
                     if (name.matches("CURRENT|db-[0-9]+(-wal)?")) {
-                        try (InputStream in = Files.newInputStream(file)) { // The copy must be writable.
-                            Files.copy(in, copy.resolve(name));
-                        }
+                        OwnerOnly.copy(file, copy.resolve(name));
                     }
                 }
             } catch (IOException e) {

@@ -6,6 +6,7 @@ import dev.multipaxos.util.DirectoryLock;
 import dev.multipaxos.util.FileChanges;
 import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.util.OneLineLog;
+import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -111,7 +112,7 @@ final class CurrentFile {
         }
         if (!newest.equals(named)) {
             Directories.sync(database.resolve(newest));
-            Directories.sync(Files.writeString(trial.resolve(NAME), newest + "\n"));
+            Directories.sync(OwnerOnly.writeString(trial.resolve(NAME), newest + "\n"));
             FileChanges.move(trial.resolve(NAME), database.resolve(NAME), StandardCopyOption.ATOMIC_MOVE);
             Directories.sync(database);
             LOG.warn("{} was outdated, and now names {}, which has the newest data", database.resolve(NAME), newest);
@@ -120,7 +121,7 @@ final class CurrentFile {
 
     /** {@return the sequence number of a manifest's last write; negative if the manifest is incomplete} */
     private static long writes(RocksStore store, Path trial, String manifest) throws IOException {
-        Files.writeString(trial.resolve(NAME), manifest + "\n");
+        OwnerOnly.writeString(trial.resolve(NAME), manifest + "\n");
         return ReadOnlyDatabase.measure(store, trial, database -> database.db().getLatestSequenceNumber());
     }
 }

@@ -4,8 +4,8 @@ import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.util.Directories;
 import dev.multipaxos.util.DirectoryLock;
 import dev.multipaxos.util.OneLineLog;
+import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -60,7 +60,7 @@ final class DatabaseImport {
         Path staged = directory.root().resolve("importing");
         try {
             new DatabaseImport(store, locate(source), staged).stage();
-            Directories.sync(Files.writeString(marker, source.normalize().toString()));
+            Directories.sync(OwnerOnly.writeString(marker, source.normalize().toString()));
             Directories.sync(directory.root());
             directory.promote(staged, null);
         } finally {
@@ -82,7 +82,7 @@ final class DatabaseImport {
 
     private void stage() throws IOException {
         Directories.delete(staged);
-        StoreDirectory.create(store.directory());
+        Directories.create(store.directory());
         StorePermissions.restrictDirectory(staged);
         checkClosed();
         StoredOptions stored = StoredOptions.of(source);
@@ -127,9 +127,7 @@ final class DatabaseImport {
     }
 
     private void copy(Path file) throws IOException {
-        try (InputStream in = Files.newInputStream(file)) { // The copy must be writable even if the source is not.
-            Files.copy(in, staged.resolve(name(file)));
-        }
+        OwnerOnly.copy(file, staged.resolve(name(file)));
     }
 
     private static String name(Path file) {

@@ -2,6 +2,7 @@ package dev.multipaxos.rocksdb;
 
 import dev.multipaxos.StoreFactory;
 import dev.multipaxos.util.Directories;
+import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,7 +56,7 @@ final class GroupStores<S> implements StoreFactory<S> {
 
     @Override
     public Set<Integer> attach(long storageId) throws IOException {
-        StoreDirectory.create(root);
+        Directories.create(root);
         Path owner = root.resolve(OWNER + Long.toHexString(storageId));
         Set<Integer> stores = new TreeSet<>();
         boolean hasOwner = false;
@@ -77,7 +78,7 @@ final class GroupStores<S> implements StoreFactory<S> {
                                 : ". If these are this host's stores, put the lost files back; that file is empty."
                                         + " If they are gone, move the stores away, and keep the other hosts running"));
             }
-            Files.createFile(owner);
+            OwnerOnly.createFile(owner);
             Directories.sync(root);
         }
         ownerFile = owner;

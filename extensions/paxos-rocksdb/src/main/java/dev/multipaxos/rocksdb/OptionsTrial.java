@@ -76,7 +76,7 @@ final class OptionsTrial {
         Path original = scratch.directory().resolve("database");
         Path checkpoint = scratch.directory().resolve("checkpoint");
         Directories.delete(scratch.directory());
-        StoreDirectory.create(scratch.directory());
+        Directories.create(scratch.directory());
         try {
             try (Database database = Database.open(scratch, original, Database.Mode.CREATE)) {
                 use(database);

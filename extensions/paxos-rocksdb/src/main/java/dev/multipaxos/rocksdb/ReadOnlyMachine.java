@@ -3,6 +3,7 @@ package dev.multipaxos.rocksdb;
 import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.util.Directories;
+import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -56,7 +57,7 @@ final class ReadOnlyMachine implements CheckpointStateMachine<Bytes, Bytes> {
     /** Uses symbolic links, which take no space even if the store is on another file system or is read-only. */
     @Override
     public void checkpoint(Path target) throws IOException {
-        Files.createDirectory(target);
+        OwnerOnly.createDirectory(target);
         for (Path file : Directories.list(path)) {
             String name = String.valueOf(file.getFileName());
             if (StoreDirectory.isImmutable(file) || name.matches(METADATA)) {

@@ -32,14 +32,6 @@ record StoreDirectory(Path root) {
         return file.toString().endsWith(".blob");
     }
 
-    /** Durably creates a directory for its owner only. An existing directory and all parents keep the usual mode. */
-    static void create(Path directory) throws IOException {
-        if (!Files.isDirectory(directory)) {
-            Directories.create(directory);
-            StorePermissions.restrictDirectory(directory);
-        }
-    }
-
     Path checkpoints() {
         return root.resolve("checkpoints");
     }
@@ -64,8 +56,7 @@ record StoreDirectory(Path root) {
     Path current() throws IOException {
         List<Path> all = databases();
         Path newest = all.isEmpty() ? root.resolve(PREFIX + 0) : all.get(all.size() - 1);
-        create(root);
-        create(newest);
+        Directories.create(newest);
         return newest.toRealPath();
     }
 

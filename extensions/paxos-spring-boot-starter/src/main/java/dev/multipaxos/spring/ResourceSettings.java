@@ -1,8 +1,9 @@
 package dev.multipaxos.spring;
 
+import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Files;
+import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.List;
 import org.springframework.core.io.Resource;
@@ -35,8 +36,10 @@ final class ResourceSettings {
             return resource.getFile().toPath();
         }
         try (InputStream in = resource.getInputStream()) {
-            Path copy = Files.createTempFile(temporary.newDirectory(), null, "-" + resource.getFilename());
-            Files.write(copy, in.readAllBytes()); // Unlike Files.copy, this keeps the file private.
+            Path copy = OwnerOnly.createTempFile(temporary.newDirectory(), "", "-" + resource.getFilename());
+            try (OutputStream out = OwnerOnly.overwrite(copy)) {
+                in.transferTo(out);
+            }
             return copy;
         }
     }

@@ -1,8 +1,8 @@
 package dev.multipaxos.spring;
 
+import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -16,7 +16,7 @@ final class TemporaryFiles implements DisposableBean {
     /** {@return an empty directory that only this process's user can enter} */
     Path newDirectory() {
         try {
-            Path directory = Files.createTempDirectory("multipaxos-");
+            Path directory = OwnerOnly.createTempDirectory("multipaxos-");
             directories.add(directory);
             return directory;
         } catch (IOException e) {

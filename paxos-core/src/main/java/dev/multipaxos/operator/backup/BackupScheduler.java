@@ -8,7 +8,6 @@ import dev.multipaxos.operator.remote.AdminClient;
 import dev.multipaxos.operator.remote.Waits;
 import dev.multipaxos.util.DirectoryLock;
 import dev.multipaxos.util.FileChanges;
-import dev.multipaxos.util.OwnerOnly;
 import dev.multipaxos.util.Threads;
 import dev.multipaxos.wire.stored.BackupHeader;
 import java.io.IOException;
@@ -77,7 +76,7 @@ public final class BackupScheduler implements AutoCloseable {
 
     /** Keeps the directory locked, and begins a backup if one is due. {@return the newest finished backup} */
     BackupHeader poll(BackupHeader newest) throws IOException {
-        if (lock.isLost() && !lock.renew(OwnerOnly.file(directory.place()))) {
+        if (lock.isLost() && !lock.renew()) {
             throw ContinuousBackup.inUse(directory.place());
         }
         FutureTask<BackupHeader> task = running;

@@ -15,7 +15,6 @@ import dev.multipaxos.operator.remote.ClusterProbe;
 import dev.multipaxos.operator.remote.Waits;
 import dev.multipaxos.util.Backoff;
 import dev.multipaxos.util.DirectoryLock;
-import dev.multipaxos.util.OwnerOnly;
 import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.stored.BackupHeader;
 import dev.multipaxos.wire.stored.LogPart;
@@ -61,7 +60,7 @@ public final class ContinuousBackup {
             boolean waitsAtStart)
             throws IOException {
         BackupDirectory directory = new BackupDirectory(PrivateFiles.createDirectory(place));
-        try (DirectoryLock lock = DirectoryLock.exclusive(place, "LOCK", OwnerOnly.file(place))) {
+        try (DirectoryLock lock = DirectoryLock.exclusive(place, "LOCK")) {
             if (lock == null) {
                 throw inUse(place);
             }

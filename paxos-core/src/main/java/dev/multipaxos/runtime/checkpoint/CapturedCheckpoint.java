@@ -10,6 +10,7 @@ import dev.multipaxos.wire.stored.CheckpointManifest.Item;
 import java.io.BufferedOutputStream;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -39,7 +40,7 @@ public final class CapturedCheckpoint implements Snapshot, AutoCloseable {
         Path parent = machine.checkpointDirectory();
         try {
             CheckpointLayout layout =
-                    new CheckpointLayout(Files.createTempDirectory(OwnerOnly.createDirectories(parent), PREFIX));
+                    new CheckpointLayout(OwnerOnly.createTempDirectory(OwnerOnly.createDirectories(parent), PREFIX));
             try {
                 machine.checkpoint(layout.files());
                 if (!Files.isDirectory(layout.files())) {
@@ -89,8 +90,7 @@ public final class CapturedCheckpoint implements Snapshot, AutoCloseable {
             throws IOException {
         List<Integer> checksums = new ArrayList<>();
         CheckpointManifest manifest = scan(checksums, isAbandoned);
-        Files.createFile(layout.head(), OwnerOnly.file(layout.head()));
-        try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(layout.head()))) {
+        try (OutputStream out = new BufferedOutputStream(OwnerOnly.overwrite(OwnerOnly.createFile(layout.head())))) {
             libraryState.writeTo(out);
             manifest.writeTo(out);
         }
@@ -104,7 +104,9 @@ public final class CapturedCheckpoint implements Snapshot, AutoCloseable {
         CheckpointManifest manifest = scan(new ArrayList<>(), () -> false);
         manifest.writeTo(out);
         for (Item file : manifest.files()) {
-            Files.copy(layout.file(file), out);
+            try (InputStream in = Files.newInputStream(layout.file(file))) {
+                in.transferTo(out);
+            }
         }
         out.write(CheckpointManifest.TRAILER.toArray());
     }

@@ -53,7 +53,7 @@ public final class CheckpointUnpacker {
 
     private static void unpack(InputStream in, CheckpointManifest.Item file, Path target) throws IOException {
         ContentDigest digest = new ContentDigest();
-        try (OutputStream out = Files.newOutputStream(Files.createFile(target, OwnerOnly.file(target)))) {
+        try (OutputStream out = OwnerOnly.overwrite(OwnerOnly.createFile(target))) {
             if (!digest.copy(in, file.bytes(), out) || !digest.finish().equals(file.sha256())) {
                 throw new IOException("the file " + file.name() + " of the checkpoint is truncated or corrupt");
             }

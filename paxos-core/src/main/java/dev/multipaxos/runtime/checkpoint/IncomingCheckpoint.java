@@ -13,7 +13,6 @@ import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.OwnerOnly;
 import dev.multipaxos.wire.stored.CheckpointManifest;
-import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.FileChannel;
@@ -116,7 +115,7 @@ public final class IncomingCheckpoint implements SnapshotStore.Writer {
 
     private void writeHead(byte[] source, int offset, int length) throws IOException {
         OwnerOnly.createDirectories(layout.files());
-        try (OutputStream out = new FileOutputStream(layout.head().toFile(), start > 0)) {
+        try (OutputStream out = start > 0 ? OwnerOnly.append(layout.head()) : OwnerOnly.overwrite(layout.head())) {
             out.write(source, offset, length);
         }
         start += length;

@@ -97,7 +97,7 @@ final class IncomingFile {
             state = State.RESUMING;
         } else {
             FileChanges.deleteIfExists(partial);
-            Files.createFile(partial, OwnerOnly.file(partial));
+            OwnerOnly.createFile(partial);
             fetchRest();
         }
     }
@@ -122,7 +122,7 @@ final class IncomingFile {
     /** Appends downloaded bytes, in the state {@code FETCHING}. Bytes after the end of the file are ignored. */
     void write(byte[] source, int offset, int length) throws IOException {
         int count = (int) Math.min(length, item.bytes() - digest.bytes());
-        try (FileOutputStream out = new FileOutputStream(partial.toFile(), true)) {
+        try (FileOutputStream out = OwnerOnly.append(partial)) {
             out.write(source, offset, count);
             if (digest.bytes() % SYNC_BYTES + count >= SYNC_BYTES) {
                 out.getChannel().force(false);

@@ -13,6 +13,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.lang.ArchRule;
+import dev.multipaxos.util.OwnerOnly;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -117,6 +118,16 @@ class ArchitectureTest {
             "dev.multipaxos.storage.StorageKeys",
             "dev.multipaxos.transport.netty.MemberList",
             "dev.multipaxos.transport.netty.NettyOptions");
+
+    /** Matches the calls of the JDK that can create a file or directory. A link has no permissions of its own. */
+    private static final String CREATES_FILE = String.join(
+            "|",
+            "\\bFiles(\\.|::)(create(?!Link|SymbolicLink)|write|copy|newOutputStream|newBufferedWriter|\\*)",
+            "StandardOpenOption\\.(CREATE|\\*)",
+            "new RandomAccessFile\\((?![^;]*\"r\"\\))",
+            "new (FileOutputStream|FileWriter)\\((?!FileDescriptor)",
+            "new Print(Stream|Writer)\\([^;]*(toFile|toString|new File)\\(",
+            "\\bFile\\.createTempFile|\\.(mkdirs?|createNewFile)\\(");
 
     private static JavaClasses library;
 
@@ -339,6 +350,37 @@ class ArchitectureTest {
     }
 
     @Test
+    void the_library_and_its_commands_create_files_in_one_class_which_keeps_other_users_out() throws IOException {
+        assertThat(sourcesWith("(extensions/)?paxos-(?!testkit).*", CREATES_FILE))
+                .containsExactly("paxos-core/src/main/java/dev/multipaxos/util/OwnerOnly.java");
+    }
+
+    @Test
+    void the_rule_for_new_files_tells_a_creation_from_other_access() {
+        Pattern creation = Pattern.compile(CREATES_FILE);
+
+        assertThat(List.of(
+                        "Files.createDirectories(path)",
+                        "paths.forEach(Files::createFile)",
+                        "import static java.nio.file.Files.writeString;",
+                        "Files.copy(in, path)",
+                        "Files.newBufferedWriter(path)",
+                        "FileChannel.open(path, StandardOpenOption.CREATE_NEW)",
+                        "new RandomAccessFile(path.toFile(), \"rw\");",
+                        "new FileOutputStream(path.toFile())",
+                        "new PrintWriter(path.toFile(), UTF_8)",
+                        "path.toFile().mkdirs()"))
+                .allMatch(creation.asPredicate());
+        assertThat(List.of(
+                        "PrivateFiles.createDirectory(path)",
+                        "Files.createLink(path, existing)",
+                        "FileChannel.open(path, StandardOpenOption.WRITE)",
+                        "new RandomAccessFile(path.toFile(), \"r\");",
+                        "new PrintWriter(new FileOutputStream(FileDescriptor.out))"))
+                .noneMatch(creation.asPredicate());
+    }
+
+    @Test
     void the_library_does_not_start_the_timer_thread_of_the_jdk() throws IOException {
         assertThat(librarySourcesWith("(?<!Delays)\\.(delayedExecutor|orTimeout|completeOnTimeout)\\("))
                 .isEmpty();
@@ -351,9 +393,13 @@ class ArchitectureTest {
 
     /** {@return the sources that match a pattern, in the modules that applications run in production} */
     private static List<String> librarySourcesWith(String pattern) throws IOException {
+        return sourcesWith("(extensions/)?paxos-(?!tools|testkit).*", pattern);
+    }
+
+    private static List<String> sourcesWith(String modulePattern, String pattern) throws IOException {
         List<String> found = new ArrayList<>();
         for (String module : modules()) {
-            if (module.matches("(extensions/)?paxos-(?!tools|testkit).*")) {
+            if (module.matches(modulePattern)) {
                 for (Path source : sources(module)) {
                     if (!matches("(" + pattern + ")", source).isEmpty()) {
                         found.add(ROOT.relativize(source).toString().replace(File.separatorChar, '/'));

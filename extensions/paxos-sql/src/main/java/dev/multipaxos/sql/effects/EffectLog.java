@@ -12,7 +12,6 @@ import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
 import java.io.RandomAccessFile;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -76,8 +75,7 @@ public final class EffectLog implements AutoCloseable {
     private void spill() throws IOException {
         if (overflow == null) {
             FileChanges.deleteIfExists(overflowFile);
-            Files.createFile(overflowFile, OwnerOnly.file(overflowFile));
-            overflow = new RandomAccessFile(overflowFile.toFile(), "rw");
+            overflow = OwnerOnly.openRandomAccess(overflowFile);
         }
         overflow.seek(overflowBytes);
         overflow.write(buffer, 0, bufferBytes);

@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.multipaxos.sql.effects.ChunkInput;
 import dev.multipaxos.sql.effects.EffectApplier;
 import dev.multipaxos.sql.proto.SqlProto.Batch;
+import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -31,7 +32,7 @@ final class BatchBacklog implements AutoCloseable {
     private long position; // the start of the next batch to replay
 
     BatchBacklog(Path path) throws IOException {
-        file = new RandomAccessFile(path.toFile(), "rw");
+        file = OwnerOnly.openRandomAccess(path);
     }
 
     /** {@return false if a chunk is unavailable} The backlog is then useless. */

@@ -14,6 +14,7 @@ import dev.multipaxos.sql.store.Readers;
 import dev.multipaxos.sql.store.Supervisor;
 import dev.multipaxos.util.FileChanges;
 import dev.multipaxos.util.OneLineLog;
+import dev.multipaxos.util.OwnerOnly;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -181,9 +182,8 @@ final class Snapshots {
         }
     }
 
-    /** {@code Files.copy} would replace the file, and thereby its permissions. */
     private static long fill(Path file, InputStream in) throws IOException {
-        try (OutputStream out = Files.newOutputStream(file)) {
+        try (OutputStream out = OwnerOnly.overwrite(file)) {
             return in.transferTo(out);
         }
     }

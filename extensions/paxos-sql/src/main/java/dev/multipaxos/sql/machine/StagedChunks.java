@@ -14,7 +14,6 @@ import dev.multipaxos.util.Threads;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -152,8 +151,7 @@ final class StagedChunks {
         ChunkFile(Path path) {
             this.path = path;
             try {
-                content = new RandomAccessFile(
-                        Files.createFile(path, OwnerOnly.file(path)).toFile(), "rw");
+                content = OwnerOnly.openRandomAccess(OwnerOnly.createFile(path));
             } catch (IOException e) {
                 throw failed(path, e);
             }

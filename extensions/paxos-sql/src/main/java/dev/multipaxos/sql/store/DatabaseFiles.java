@@ -279,7 +279,7 @@ public final class DatabaseFiles {
      * permissions, and gives the permissions of a database to its write-ahead log and shared-memory file.
      */
     private static Path create(Path file) throws IOException {
-        return Files.createFile(file, OwnerOnly.file(file));
+        return OwnerOnly.createFile(file);
     }
 
     /** Removes a file that is incomplete or superseded, with SQLite's files beside it. Any thread may call this. */
@@ -309,7 +309,7 @@ public final class DatabaseFiles {
         crashPoints.reached("the new file is forced");
         Path next = directory.resolve(NEXT);
         FileChanges.deleteIfExists(next);
-        Files.writeString(create(next), file.getFileName() + "\n");
+        OwnerOnly.writeString(next, file.getFileName() + "\n");
         sync(next);
         crashPoints.reached("the new name is forced");
     }

@@ -1,5 +1,6 @@
 package dev.multipaxos.sql.store;
 
+import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.SyncFailedException;
@@ -45,7 +46,7 @@ public final class WalFile {
         if (bytes(database) == 0) {
             return;
         }
-        try (RandomAccessFile wal = new RandomAccessFile(of(database).toFile(), "rw")) {
+        try (RandomAccessFile wal = OwnerOnly.openRandomAccess(of(database))) {
             byte[] buffer = new byte[BUFFER_BYTES];
             for (int read = wal.read(buffer); read > 0; read = wal.read(buffer)) {
                 wal.seek(wal.getFilePointer() - read);

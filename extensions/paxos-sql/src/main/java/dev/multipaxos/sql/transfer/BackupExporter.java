@@ -11,8 +11,8 @@ import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.util.Completions;
 import dev.multipaxos.util.Directories;
 import dev.multipaxos.util.IsolatedTransport;
+import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletionException;
@@ -31,7 +31,7 @@ public final class BackupExporter {
     public static void run(Restoration backup, Path file, Consumer<PaxosNode.Builder<?, ?>> settings)
             throws IOException {
         // The directory holds decrypted data. Only the owner has access to it.
-        Path directory = Files.createTempDirectory(TargetFile.checkNew(file), ".export-");
+        Path directory = OwnerOnly.createTempDirectory(TargetFile.checkNew(file), ".export-");
         try {
             backup.withAlpha(Limits.defaults().alpha())
                     .restore(1, MEMBERS, "export", FileStorage.at(directory.resolve("log")));
