@@ -17,6 +17,8 @@ module dev.multipaxos {
     exports dev.multipaxos.spi;
     exports dev.multipaxos.crypto to
             dev.multipaxos.ranges;
+    exports dev.multipaxos.operator.backup to
+            dev.multipaxos.ranges;
     exports dev.multipaxos.requestids to
             dev.multipaxos.rocksdb,
             dev.multipaxos.testkit;

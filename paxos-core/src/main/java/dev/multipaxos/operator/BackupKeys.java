@@ -1,5 +1,6 @@
 package dev.multipaxos.operator;
 
+import dev.multipaxos.operator.backup.ClearText;
 import java.io.IOException;
 import javax.crypto.SecretKey;
 import org.jspecify.annotations.Nullable;
@@ -9,6 +10,14 @@ import org.jspecify.annotations.Nullable;
  * encrypt the members' data directories can also be used for backups. Any thread may call the methods.
  */
 public interface BackupKeys {
+
+    /**
+     * {@return the explicit choice of an unencrypted backup} Pass it in place of keys. If a member encrypts its files,
+     * a backup needs either keys or this value.
+     */
+    static BackupKeys clearText() {
+        return ClearText.CHOSEN;
+    }
 
     /**
      * Returns the id of the key for new files.

@@ -11,7 +11,11 @@ public final class BackupOptions {
         this.settings = settings;
     }
 
-    /** {@return the default options} The backup is not encrypted, and a quorum must confirm that it is up to date. */
+    /**
+     * {@return the default options} A quorum must confirm that the backup is up to date. The backup is not encrypted,
+     * and is therefore refused with {@link dev.multipaxos.PaxosException.NotExecuted} if a member reports at
+     * its start that it encrypts its files.
+     */
     public static BackupOptions defaults() {
         return new BackupOptions(new BackupSettings(null, false, false, report -> {}));
     }
@@ -22,7 +26,7 @@ public final class BackupOptions {
      * authenticated but not encrypted. {@link Restoration#ofEncryptedBackup(java.nio.file.Path, BackupKeys)} reads such
      * a backup.
      *
-     * @param with the encryption keys
+     * @param with the encryption keys, or {@link BackupKeys#clearText} for an unencrypted backup of any cluster
      */
     public BackupOptions withKeys(BackupKeys with) {
         return new BackupOptions(settings.withKeys(with));

@@ -1,8 +1,8 @@
 package dev.multipaxos.tools;
 
+import dev.multipaxos.operator.BackupKeys;
 import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.BackupResult;
-import dev.multipaxos.storage.StorageKeys;
 import dev.multipaxos.wire.PeerText;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -68,12 +67,8 @@ final class BackupCommand implements Callable<Integer> {
             description = "with --follow: how often the lag is printed (${DEFAULT-VALUE})")
     private String reportEvery;
 
-    @Option(
-            names = "--keys",
-            paramLabel = "FILE",
-            description = "encrypt the backup with the last key in this file, which has the same format as the"
-                    + " members' key file")
-    private @Nullable String keys;
+    @Mixin
+    private BackupEncryption encryption;
 
     @Option(
             names = "--allow-stale",
@@ -146,10 +141,8 @@ final class BackupCommand implements Callable<Integer> {
                 .withStaleAllowed(allowStale)
                 .withConsistentGroups(consistent)
                 .withProgress(new ProgressLine(output));
-        return keys == null
-                ? options
-                : options.withKeys(new FileBackupKeys(
-                        StorageKeys.file(Setting.ofOption("--keys", keys).existingFile()), false));
+        BackupKeys keys = encryption.choice();
+        return keys == null ? options : options.withKeys(keys);
     }
 
     private void follow(Cluster cluster, BackupOptions options) {

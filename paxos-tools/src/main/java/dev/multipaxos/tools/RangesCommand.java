@@ -49,12 +49,8 @@ final class RangesCommand {
         @Option(names = "--to", required = true, paramLabel = "FILE", description = "the backup file to create")
         private String to;
 
-        @Option(
-                names = "--keys",
-                paramLabel = "FILE",
-                description = "encrypt the backup with the last key in this file, which has the same format as the"
-                        + " members' key file")
-        private @Nullable String keyFile;
+        @Mixin
+        private BackupEncryption encryption;
 
         @Override
         public Integer call() throws IOException {
@@ -64,7 +60,7 @@ final class RangesCommand {
             }
             Path file = setting.path();
             BackupCommand.checkNewFile(file);
-            BackupKeys keys = FileBackupKeys.ofFile(keyFile, false);
+            BackupKeys keys = encryption.choice();
             ShutdownInterrupt interrupt = new ShutdownInterrupt();
             try (Ranges ranges = connect(connection.cluster(), "ranges backup")) {
                 return print(output, file, "written", ranges.backup(file, keys, progress(output)));

@@ -3,6 +3,7 @@ package dev.multipaxos.ranges;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.operator.backup.ClearTextCheck;
 import dev.multipaxos.ranges.RangesBackup.Progress;
 import dev.multipaxos.ranges.RangesBackup.Stage;
 import dev.multipaxos.ranges.backup.BackupWriter;
@@ -74,6 +75,16 @@ final class BackupTask implements AutoCloseable {
                 .isPresent()) {
             throw new PaxosException.NotExecuted("the cluster has an unfinished restore, so its data is incomplete."
                     + " Wait for the restore, or repeat it if it has failed");
+        }
+    }
+
+    /** Refuses a backup in clear text, unless the hosts report that they have no keys. */
+    void requireNoKeys() throws IOException {
+        try {
+            ClearTextCheck.requireNoKeys(ranges.hostSurvey.run());
+        } catch (PaxosException.Unavailable e) {
+            // The hosts have just accepted the pins, so a missing permission is more likely than an outage.
+            throw new PaxosException.NotExecuted(String.valueOf(e.getMessage()));
         }
     }
 

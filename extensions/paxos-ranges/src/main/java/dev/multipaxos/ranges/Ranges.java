@@ -4,13 +4,16 @@ import com.google.protobuf.ByteString;
 import dev.multipaxos.Codec;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.operator.BackupKeys;
+import dev.multipaxos.operator.backup.ClearText;
 import dev.multipaxos.ranges.backup.BackupWriter;
 import dev.multipaxos.ranges.client.Caller;
 import dev.multipaxos.ranges.client.ClientTransaction;
 import dev.multipaxos.ranges.client.RangeAdmin;
 import dev.multipaxos.ranges.client.RangeClient;
 import dev.multipaxos.ranges.client.SnapshotRead;
+import dev.multipaxos.spi.Transport;
 import dev.multipaxos.transport.netty.HostClient;
+import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.Tls;
 import dev.multipaxos.util.Delays;
 import dev.multipaxos.util.OutOfLine;
@@ -60,8 +63,10 @@ public final class Ranges implements AutoCloseable {
     private volatile List<Integer> unreachableHosts = List.of();
     final RangeClient client;
     final RangeAdmin rangeAdmin;
+    final HostSurvey hostSurvey;
 
-    private Ranges(HostGroups groups, Caller caller) {
+    private Ranges(HostGroups groups, Caller caller, HostSurvey hostSurvey) {
+        this.hostSurvey = hostSurvey;
         this.groups = groups;
         this.client = new RangeClient(caller);
         this.rangeAdmin = new RangeAdmin(caller);
@@ -321,12 +326,16 @@ public final class Ranges implements AutoCloseable {
      * range splits or a replica moves. The file is not compressed, only its owner can read it, and it never replaces
      * another file. A killed process may leave a file whose name ends in {@code .partial}, which can be deleted.
      *
-     * @param file the file to create; it is not encrypted
+     * <p>The file is not encrypted, so this method first asks the hosts for their status, and refuses if one of them
+     * encrypts its files. {@link #backup(Path, BackupKeys)} needs no status.
+     *
+     * @param file the file to create
      * @return the description of the backup
      * @throws UncheckedIOException if the file already exists or cannot be written
      * @throws RangesException.TooOld if a range could not keep its overwritten versions until they were read
      * @throws PaxosException.Unavailable if a range stays unavailable, or a host's version does not support backups
-     * @throws PaxosException.NotExecuted if the cluster has an unfinished restore
+     * @throws PaxosException.NotExecuted if the cluster has an unfinished restore, a host encrypts its files, or no
+     *     host sends its status
      */
     public RangesBackup backup(Path file) {
         return backup(file, null);
@@ -339,7 +348,7 @@ public final class Ranges implements AutoCloseable {
      * readable.
      *
      * @param file the file to create
-     * @param keys the keys, or null for an unencrypted file
+     * @param keys the keys, or {@link BackupKeys#clearText}; null has the effect of {@link #backup(Path)}
      * @return the description of the backup
      * @throws UncheckedIOException if there is no current key, or the file already exists or cannot be written
      */
@@ -351,7 +360,7 @@ public final class Ranges implements AutoCloseable {
      * Works like {@link #backup(Path, BackupKeys)}, and reports progress.
      *
      * @param file the file to create
-     * @param keys the keys, or null for an unencrypted file
+     * @param keys the keys, or {@link BackupKeys#clearText}; null has the effect of {@link #backup(Path)}
      * @param progress called on the calling thread, possibly many times per second. If it throws an exception, the
      *     backup fails
      * @return the description of the backup
@@ -360,10 +369,15 @@ public final class Ranges implements AutoCloseable {
         Objects.requireNonNull(progress, "progress");
         checkOutsideTransaction();
         CallbackFuture.checkMayBlock();
-        try (BackupWriter writer = new BackupWriter(file, keys);
-                BackupTask task = new BackupTask(this)) {
+        try (BackupTask task = new BackupTask(this)) {
+            BackupWriter.checkNew(file);
             task.pin();
-            return task.copyTo(writer, progress);
+            if (keys == null) {
+                task.requireNoKeys();
+            }
+            try (BackupWriter writer = new BackupWriter(file, ClearText.toNull(keys))) {
+                return task.copyTo(writer, progress);
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -406,7 +420,7 @@ public final class Ranges implements AutoCloseable {
      * Works like {@link #restore(Path, BackupKeys)}, and reports progress.
      *
      * @param file a file that {@link #backup} wrote
-     * @param keys the keys, or null for an unencrypted file
+     * @param keys the keys, or {@link BackupKeys#clearText}; null has the effect of {@link #backup(Path)}
      * @param progress called on the calling thread, possibly many times per second. If it throws an exception, the
      *     restore fails
      * @return the description of the backup
@@ -464,6 +478,8 @@ public final class Ranges implements AutoCloseable {
     public static final class Builder {
 
         private final HostClient.Builder hosts = HostClient.builder();
+        private List<String> servers = List.of();
+        private Supplier<Transport> transport = NettyTransport::tcp;
         private Duration deadline = HostGroups.DEADLINE;
         private IntervalClock clock = IntervalClock.hybrid();
 
@@ -476,6 +492,7 @@ public final class Ranges implements AutoCloseable {
          */
         public Builder servers(String... servers) {
             hosts.servers(servers);
+            this.servers = List.of(servers);
             return this;
         }
 
@@ -498,6 +515,7 @@ public final class Ranges implements AutoCloseable {
          */
         public Builder tls(Tls tls) {
             hosts.tls(tls);
+            transport = () -> NettyTransport.tls(tls);
             return this;
         }
 
@@ -519,7 +537,7 @@ public final class Ranges implements AutoCloseable {
          */
         public Ranges start() {
             HostGroups groups = new HostGroups(hosts.deadline(deadline).start());
-            return new Ranges(groups, groups.caller(clock, deadline));
+            return new Ranges(groups, groups.caller(clock, deadline), new HostSurvey(servers, transport, deadline));
         }
     }
 }

@@ -33,7 +33,9 @@ public interface BackupWriter {
     /** {@return the writer for the cluster or the group that the requests address} */
     static BackupWriter of(AdminClient requests, List<String> members, BackupSettings options) throws IOException {
         ClusterProbe probe = new ClusterProbe(requests.forGroup(null), members);
-        return isOfHosts(probe, requests)
+        boolean isOfHosts = isOfHosts(probe, requests);
+        new ClearTextCheck(probe, options).run();
+        return isOfHosts
                 ? new HostBackupTask(probe, Objects.requireNonNullElse(requests.name(), ""), options, 1)
                 : new BackupTask(probe, options);
     }

@@ -34,6 +34,7 @@ public final class ContinuousBackup {
     private static final long IDLE_MILLIS = 200;
     private static final long RETRY_MILLIS_MAX = 2_000;
 
+    private final ClearTextCheck clearText;
     private final BackupDirectory directory;
     private final LogFileWriter files;
     private final BackupScheduler backups;
@@ -59,24 +60,23 @@ public final class ContinuousBackup {
             FollowListener listener,
             boolean waitsAtStart)
             throws IOException {
-        BackupDirectory directory = new BackupDirectory(PrivateFiles.createDirectory(place));
-        try (DirectoryLock lock = DirectoryLock.exclusive(place, "LOCK")) {
-            if (lock == null) {
-                throw inUse(place);
-            }
-            ClusterProbe probe = new ClusterProbe(requests.forGroup(null), members);
+        BackupDirectory directory = new BackupDirectory(place);
+        ClusterProbe probe = new ClusterProbe(requests.forGroup(null), members);
+        ClearTextCheck clearText = new ClearTextCheck(probe, options);
+        try (DirectoryLock lock = lock(directory, clearText)) {
             BackupHeader any = directory.newestHeader();
             String only = Objects.requireNonNullElse(requests.name(), "");
             if (any == null ? BackupWriter.isOfHosts(probe, requests) : any.isOfHosts() || !only.isEmpty()) {
                 HostContinuousBackup.run(
-                        probe, directory, lock, only, every, options, listener, waitsAtStart && any != null);
+                        probe, clearText, directory, lock, only, every, options, listener, waitsAtStart && any != null);
                 return;
             }
             try (BackupScheduler backups = new BackupScheduler(
                     requests, () -> new BackupTask(probe, options), directory, lock, every.toMillis(), listener)) {
-                ContinuousBackup copy = new ContinuousBackup(probe, directory, options, backups, listener);
+                ContinuousBackup copy = new ContinuousBackup(probe, clearText, directory, options, backups, listener);
                 if (!waitsAtStart) {
                     copy.source.address();
+                    clearText.run();
                 }
                 copy.follow();
             }
@@ -89,22 +89,40 @@ public final class ContinuousBackup {
         }
     }
 
+    /**
+     * Creates and locks the directory, unless the check refuses its first backup. If there are backups, the check
+     * follows later, because only they may know the current members.
+     */
+    private static DirectoryLock lock(BackupDirectory directory, ClearTextCheck clearText) throws IOException {
+        Path place = directory.place();
+        if (!Files.isDirectory(place) || directory.newestHeader() == null) {
+            clearText.run();
+        }
+        DirectoryLock lock = DirectoryLock.exclusive(PrivateFiles.createDirectory(place), "LOCK");
+        if (lock == null) {
+            throw inUse(place);
+        }
+        return lock;
+    }
+
     static IOException inUse(Path place) {
         return new IOException(place + " is in use by another continuous backup");
     }
 
     private ContinuousBackup(
             ClusterProbe probe,
+            ClearTextCheck clearText,
             BackupDirectory directory,
             BackupSettings options,
             BackupScheduler backups,
             FollowListener listener)
             throws IOException {
+        this.clearText = clearText;
         this.directory = directory;
         this.backups = backups;
         this.listener = listener;
         this.files = new LogFileWriter(directory, probe, options.keys());
-        this.newest = resume(probe, directory, files.keyId(), backups, listener);
+        this.newest = resume(probe, clearText, directory, files.keyId(), backups, listener);
         long last = directory.logs().isEmpty()
                 ? 0
                 : DirectoryCheckReporter.run(directory.place(), listener, directory::lastSlot);
@@ -122,6 +140,7 @@ public final class ContinuousBackup {
     /** {@return the newest intact backup in the directory} If there is none, a backup is taken. */
     private static BackupHeader resume(
             ClusterProbe probe,
+            ClearTextCheck clearText,
             BackupDirectory directory,
             String keyId,
             BackupScheduler backups,
@@ -142,6 +161,7 @@ public final class ContinuousBackup {
             listener.event("WARNING: " + check.problem() + ". A new backup will be taken");
             backups.request();
         }
+        clearText.run();
         awaitFirstCommand(probe, listener);
         return backups.take();
     }
@@ -207,6 +227,7 @@ public final class ContinuousBackup {
         try {
             while (!Thread.currentThread().isInterrupted()) {
                 try {
+                    clearText.run(); // This asks only if no member has responded at the start.
                     files.storeProgress(newest, lag.progress());
                     lag.report();
                     step();

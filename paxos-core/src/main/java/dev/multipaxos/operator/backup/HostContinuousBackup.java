@@ -42,6 +42,7 @@ final class HostContinuousBackup {
     private static final long STUCK_MILLIS = 2_000;
 
     private final ClusterProbe probe;
+    private final ClearTextCheck clearText;
     private final BackupDirectory directory;
     private final String only;
     private final BackupSettings options;
@@ -65,6 +66,7 @@ final class HostContinuousBackup {
 
     private HostContinuousBackup(
             ClusterProbe probe,
+            ClearTextCheck clearText,
             BackupDirectory directory,
             DirectoryLock lock,
             String only,
@@ -73,6 +75,7 @@ final class HostContinuousBackup {
             FollowListener listener)
             throws IOException {
         this.probe = probe;
+        this.clearText = clearText;
         this.directory = directory;
         this.only = only;
         this.options = options;
@@ -90,6 +93,7 @@ final class HostContinuousBackup {
      */
     static void run(
             ClusterProbe probe,
+            ClearTextCheck clearText,
             BackupDirectory directory,
             DirectoryLock lock,
             String only,
@@ -98,7 +102,8 @@ final class HostContinuousBackup {
             FollowListener listener,
             boolean waitsAtStart)
             throws IOException {
-        HostContinuousBackup copy = new HostContinuousBackup(probe, directory, lock, only, every, options, listener);
+        HostContinuousBackup copy =
+                new HostContinuousBackup(probe, clearText, directory, lock, only, every, options, listener);
         try (copy.backups;
                 copy.files) {
             String reported = "";
@@ -132,6 +137,7 @@ final class HostContinuousBackup {
     private HostBackupSource resume() throws IOException {
         BackupHeader any = ContinuousBackup.expectCluster(probe, directory, files.keyId(), only);
         probe.survey(id -> false, false);
+        clearText.run();
         if (any != null) {
             try {
                 HostBackupSource found = read();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
  * Tests how lag and stalls of a continuous backup are reported. The cluster regularly confirms its last chosen slot to
  * the backup. The test controls the clock.
  */
-public class LagMonitorTest implements FollowListener {
+final class LagMonitorTest implements FollowListener {
     private final List<String> events = new ArrayList<>();
     private FollowStatus last = new FollowStatus(0, 0, Duration.ZERO, "");
     private long millis;
