@@ -522,6 +522,7 @@ public final class Ranges implements AutoCloseable {
         /** Allows plaintext connections to any address, for hosts that use {@code NettyTransport.insecure()}. */
         public Builder insecure() {
             hosts.insecure();
+            transport = NettyTransport::insecure;
             return this;
         }
 

@@ -124,6 +124,7 @@ class AuthorizedRangesTest {
 
             await("the range has split", () -> billing.status().size() > 1);
             assertThat(failedWork(server)).isEmpty();
+            billing.backup(directory.resolve("backup")); // It asks for the status, which a client may see.
         }
     }
 
