@@ -2,6 +2,7 @@ package dev.multipaxos;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.metadata.GroupMetadata;
+import dev.multipaxos.util.ApplicationFailure;
 import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.wire.Names;
 import dev.multipaxos.wire.PeerText;
@@ -254,8 +255,7 @@ public final class ChangeFeed<C> {
         try {
             return new Change<>(position, codec.decode(command.payload()));
         } catch (RuntimeException e) {
-            throw new IllegalStateException(
-                    "the consumer's codec cannot decode the command at " + position + ": " + e, e);
+            throw new ApplicationFailure("the consumer's codec cannot decode the command at " + position, e, "");
         }
     }
 

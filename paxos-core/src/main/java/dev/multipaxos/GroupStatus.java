@@ -1,5 +1,6 @@
 package dev.multipaxos;
 
+import dev.multipaxos.util.ApplicationFailure;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -85,6 +86,11 @@ public record GroupStatus(
                 failure,
                 hosts.size(),
                 hosts.size());
+    }
+
+    /** {@return {@link #failure} without its cause, which may quote a command} Jackson serialises this property. */
+    public @Nullable Throwable getFailure() {
+        return ApplicationFailure.withoutCause(failure);
     }
 
     /** The state of a group on a host. */

@@ -1,6 +1,7 @@
 package dev.multipaxos;
 
 import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.util.ApplicationFailure;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -212,6 +213,11 @@ public record HostStatus(
      */
     public NodeHealth health() {
         return Diagnosis.of(this);
+    }
+
+    /** {@return {@link #failure} without its cause, which may quote a command} Jackson serialises this property. */
+    public @Nullable Throwable getFailure() {
+        return ApplicationFailure.withoutCause(failure);
     }
 
     /** {@return the ids of the other hosts that this host cannot reach, in ascending order} */

@@ -2,6 +2,7 @@ package dev.multipaxos;
 
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.spi.DiskSpace;
+import dev.multipaxos.util.ApplicationFailure;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -147,8 +148,8 @@ public abstract sealed class NodeStatusProperties extends FlatNodeStatus permits
         return membership().awaitedFounders();
     }
 
-    /** {@return {@code failure()}} */
+    /** {@return {@code failure()} without its cause, which may quote a command} */
     public @Nullable Throwable getFailure() {
-        return failure();
+        return ApplicationFailure.withoutCause(failure());
     }
 }

@@ -189,7 +189,8 @@ public abstract sealed class PaxosException extends RuntimeException {
 
     /**
      * The node was closed or has stopped permanently. If the node stopped because of an error, {@link #getCause}
-     * returns that error. Use another member.
+     * returns that error. If the state machine or a codec threw, the message names only the class of that exception,
+     * which is in the chain of causes. Use another member.
      */
     public static final class NodeStopped extends PaxosException {
         private static final long serialVersionUID = 1;

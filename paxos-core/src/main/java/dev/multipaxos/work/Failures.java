@@ -2,6 +2,7 @@ package dev.multipaxos.work;
 
 import dev.multipaxos.ChangeFeedException;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.util.ApplicationFailure;
 import dev.multipaxos.wire.PeerText;
 import java.util.List;
 import java.util.Objects;
@@ -55,11 +56,32 @@ public final class Failures {
                 .orElse(failure);
     }
 
-    /** {@return one line of limited length} The library's own messages are complete without the exception's class. */
+    /** {@return one line for the log} The library's own messages are complete without the exception's class. */
     static String describe(Throwable failure) {
         String text = failure instanceof PaxosException || failure instanceof ChangeFeedException
                 ? String.valueOf(failure.getMessage())
                 : failure instanceof Retried ? failure.getMessage() + ": " + failure.getCause() : failure.toString();
+        return oneLine(text);
+    }
+
+    /** {@return one line for the health} Other failures of calls than those listed may quote a command or a query. */
+    static String describeWithoutData(Throwable failure) {
+        return switch (failure) {
+            case PaxosException.Unavailable _,
+                    PaxosException.Overloaded _,
+                    PaxosException.DiskFull _,
+                    PaxosException.SessionExpired _,
+                    PaxosException.NodeStopped _,
+                    PaxosException.NotHere _,
+                    ChangeFeedException _ -> describe(failure);
+            case Retried _ ->
+                oneLine(failure.getMessage() + ": "
+                        + ApplicationFailure.describe(Objects.requireNonNull(failure.getCause())));
+            default -> oneLine(ApplicationFailure.describe(failure));
+        };
+    }
+
+    private static String oneLine(String text) {
         return PeerText.oneLine(text.length() > CHARS_MAX ? text.substring(0, CHARS_MAX) + "…" : text);
     }
 

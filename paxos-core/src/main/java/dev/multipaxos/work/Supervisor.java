@@ -189,12 +189,12 @@ public final class Supervisor implements Watch {
 
     /** Records a transient failure, and returns the pause in milliseconds. */
     private long backOff(Throwable failure) {
-        String cause = Failures.describe(failure);
         int count;
         synchronized (this) {
             count = ++failures;
             if (count >= FAILURES_REPORTED) {
-                report("has failed " + count + " times in a row, and is being retried: " + cause);
+                report("has failed " + count + " times in a row, and is being retried: "
+                        + Failures.describeWithoutData(failure));
             }
         }
         long millis = Math.max(
@@ -209,7 +209,7 @@ public final class Supervisor implements Watch {
                 "{} starts again in {} ms: {}",
                 name,
                 millis,
-                cause);
+                Failures.describe(failure));
         return millis;
     }
 
@@ -233,7 +233,7 @@ public final class Supervisor implements Watch {
             if (isStopped) {
                 return;
             } else if (cause != null) {
-                report("has stopped permanently: " + Failures.describe(cause));
+                report("has stopped permanently: " + Failures.describeWithoutData(cause));
             }
             isStopped = true;
             stopCause = cause;

@@ -128,8 +128,9 @@ class ApplicationMistakesTest {
     void an_exception_from_apply_stops_the_node_with_advice_for_the_operator() {
         assertThatThrownBy(() -> execute(execution, command(1, "throw")))
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageContainingAll("apply threw at slot 2", "command 1", "not today", "restart the members")
-                .hasMessageContainingAll(", log time 1970-", "(5 bytes 'throw')")
+                .hasMessageContainingAll("apply threw at slot 2", "command 1", "restart the members")
+                .hasMessageContainingAll(", log time 1970-", "(5 bytes): java.lang.")
+                .hasMessageNotContaining("not today")
                 .hasRootCauseMessage("not today");
     }
 

@@ -140,13 +140,18 @@ class SupervisorTest {
         passSeconds(100);
         assertThat(runs).hasSize(2);
         assertThat(problems.describe())
-                .containsExactly("job has stopped permanently: java.lang.IllegalStateException: a?bug");
+                .containsExactly(
+                        "job has stopped permanently: java.lang.IllegalStateException (details in the member's log)");
 
         Supervisor second = start("job");
         assertThat(problems.describe()).isEmpty();
-        last().fail(new PaxosException.NotExecuted("refused"));
+        last().fail(new PaxosException.NotExecuted("a refusal that quotes the command"));
         first.close();
-        assertThat(problems.describe()).hasSize(1);
+        assertThat(problems.describe())
+                .singleElement()
+                .asString()
+                .contains("NotExecuted")
+                .doesNotContain("quotes");
         second.close();
         assertThat(problems.describe()).isEmpty();
     }

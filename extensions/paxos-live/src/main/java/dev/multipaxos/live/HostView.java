@@ -157,11 +157,7 @@ final class HostView implements ProcessView {
 
     private Map<String, Object> detail(Row row) {
         Map<String, Object> fields = fields(row);
-        Throwable failure = row.group().failure();
-        // Show the cause if there is one. The library wraps a state machine's exception in another exception that
-        // quotes the command, and the page must not show commands.
-        Throwable cause = failure == null ? null : Objects.requireNonNullElse(failure.getCause(), failure);
-        fields.put("failure", Objects.toString(cause, ""));
+        fields.put("failure", Objects.toString(row.group().failure(), ""));
         NodeStatus replica = host.replicaStatus(row.group().name());
         if (replica != null) {
             fields.put("role", replica.role());

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>What the page reveals.</b> The pages poll each other for the complete status of each node or host. Everyone who
  * can open a page can read that status, which includes the names of certificates, the ids of encryption keys and the
- * directories of stores. If a node has stopped because a command failed, the page and the probes show the first 200
- * characters of that command, or its first 100 bytes if it is not text.
+ * directories of stores. The status has no commands, queries or responses. Of an exception from the state machine or a
+ * codec, it has only the class.
  *
  * <p><b>Reading the page.</b> A check mark means that the leader counted this member's vote. The leader stops counting
  * once it has a majority, so later votes have no mark. The members are polled one at a time, a few milliseconds apart,

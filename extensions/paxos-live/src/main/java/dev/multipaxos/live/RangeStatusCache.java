@@ -102,7 +102,7 @@ final class RangeStatusCache implements AutoCloseable {
     private static Map<String, @Nullable Object> fields(RangeStatus range, @Nullable Double callsPerSecond) {
         Map<String, @Nullable Object> fields = new LinkedHashMap<>();
         fields.put("range", range.range());
-        fields.put("start", range.start());
+        fields.put("start", shownStart(range));
         fields.put("pinned", range.pinned());
         fields.put("answers", range.answers());
         fields.put("hosts", range.hosts());
@@ -113,6 +113,12 @@ final class RangeStatusCache implements AutoCloseable {
         fields.put("decided", range.decided());
         fields.put("transferring", range.transferring());
         return fields;
+    }
+
+    /** A range that was split automatically begins at a stored key, which is the user's data. */
+    private static String shownStart(RangeStatus range) {
+        int slash = range.start().indexOf('/');
+        return range.pinned() || slash < 0 ? range.start() : range.start().substring(0, slash) + "/…";
     }
 
     /** Interrupts the pending query and prevents further ones. */

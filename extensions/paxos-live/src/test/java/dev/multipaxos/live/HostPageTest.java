@@ -57,7 +57,7 @@ class HostPageTest {
                     .filter(host -> host.get("matches").asInt() == 61
                             && host.get("rows").size() == 50)
                     .filter(host -> host.at("/rows/0/name").asString().equals("z" + MARKUP))
-                    .anyMatch(host -> host.at("/detail/failure").asString().contains("cannot be decremented")));
+                    .anyMatch(host -> host.at("/detail/failure").asString().contains("apply threw at slot")));
             Cluster.await(() -> reports(page, new GroupQuery("CUSTOMER-5", "customer-7")).stream()
                             .filter(host -> host.get("matches").asInt() == 11
                                     && host.at("/detail/executedSlot").asInt() > 0)
@@ -65,8 +65,8 @@ class HostPageTest {
                     == 3);
 
             assertThat(reports(page, new GroupQuery("", "z" + MARKUP)).toString())
-                    .as("the bytes of the command")
-                    .doesNotContain("ffffffff");
+                    .as("the bytes of the command, and the message of its exception")
+                    .doesNotContain("ffffffff", "cannot be decremented");
 
             Cluster.await(() -> get(page, "/ready").statusCode() == 200);
             assertThat(scene.pages).anyMatch(each -> get(each, "/health").body().contains("\"GROUPS_STOPPED\""));
@@ -101,7 +101,7 @@ class HostPageTest {
             tab.await(
                     "document.querySelectorAll('#groups tr').length === 50 && at('hosts').textContent.includes('injected')");
             tab.await(CLICK_FIRST_GROUP, name -> assertThat(name).isEqualTo(MARKUP));
-            tab.await("at('failures').textContent.includes('cannot be decremented')");
+            tab.await("at('failures').textContent.includes('apply threw at slot')");
             tab.await("at('headline').textContent.endsWith(': partly unavailable')");
             tab.await("at('hosts').textContent.includes('local:2')");
             assertThat(tab.value("at('injected')")).isEqualTo("null");

@@ -43,6 +43,17 @@ class RangeStatusCacheTest {
     }
 
     @Test
+    void a_start_key_is_shown_only_if_the_application_has_chosen_it() {
+        List<RangeStatus> ranges = List.of(
+                new RangeStatus(1, "users/ann@example.com/a", false, true, List.of(1), 1, 0, 0, 0, 0, false),
+                new RangeStatus(2, "users/m", true, true, List.of(1), 1, 0, 0, 0, 0, false));
+        try (RangeStatusCache survey = new RangeStatusCache(() -> ranges, nanos::get)) {
+            await(survey, "users/m");
+            assertThat(Json.of(survey.poll())).containsOnlyOnce("users/m").doesNotContain("ann@");
+        }
+    }
+
+    @Test
     void ranges_are_polled_only_on_demand_and_no_rate_spans_an_idle_period() {
         try (RangeStatusCache survey =
                 new RangeStatusCache(() -> List.of(range(1, 1, 100L * polls.incrementAndGet())), nanos::get)) {

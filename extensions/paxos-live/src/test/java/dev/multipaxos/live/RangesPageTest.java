@@ -51,8 +51,8 @@ class RangesPageTest {
                     List<Integer> hosts = List.of(1 + i % 3, 2 + i % 3, 3 + i % 3);
                     int leader = i == 899 ? 0 : 1 + i % 3;
                     return i == 699
-                            ? new RangeStatus(i + 1, start, false, false, List.of(), 0, 0, 0, 0, 0, false)
-                            : new RangeStatus(i + 1, start, false, true, hosts, leader, 1 << 20, 0, 0, 0, i == 2);
+                            ? new RangeStatus(i + 1, start, true, false, List.of(), 0, 0, 0, 0, 0, false)
+                            : new RangeStatus(i + 1, start, i > 0, true, hosts, leader, 1 << 20, 0, 0, 0, i == 2);
                 })
                 .toList();
     }

@@ -1,6 +1,7 @@
 package dev.multipaxos.rocksdb;
 
 import dev.multipaxos.StoreFailedException;
+import dev.multipaxos.util.ApplicationFailure;
 import dev.multipaxos.util.Delays;
 import dev.multipaxos.util.OneLineLog;
 import java.nio.ByteBuffer;
@@ -48,7 +49,16 @@ final class ComparatorGuard implements AutoCloseable {
 
     private record Failure(String family, Throwable cause) {
         String text() {
-            return "the comparator of the column family \"" + family + "\" threw " + cause;
+            return what() + cause;
+        }
+
+        /** The comparator's message may quote a key. */
+        String textWithoutData() {
+            return what() + ApplicationFailure.describe(cause);
+        }
+
+        private String what() {
+            return "the comparator of the column family \"" + family + "\" threw ";
         }
     }
 
@@ -242,7 +252,7 @@ final class ComparatorGuard implements AutoCloseable {
         Failure found = failure.get();
         if (found != null) {
             throw new StoreFailedException(
-                    store + " has stopped, because " + found.text()
+                    store + " has stopped, because " + found.textWithoutData()
                             + ". Nothing was flushed after that, and the journal has all unflushed commands."
                             + " Correct the comparator, and restart this member. Do not delete files of the store",
                     found.cause());

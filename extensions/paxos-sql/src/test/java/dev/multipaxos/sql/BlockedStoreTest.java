@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.NodeHealth;
 import dev.multipaxos.fixtures.Await;
+import dev.multipaxos.fixtures.Warnings;
 import dev.multipaxos.sql.JdbcCluster.Route;
 import dev.multipaxos.sql.store.Readers;
 import java.io.IOException;
@@ -41,8 +42,9 @@ class BlockedStoreTest {
     }
 
     @Test
-    void health_names_the_transaction_that_blocks_writers_without_its_values() throws SQLException {
-        try (JdbcCluster cluster = new JdbcCluster(directory, 1);
+    void health_reports_a_transaction_that_blocks_writers_and_only_the_log_has_its_statement() throws SQLException {
+        try (Warnings log = new Warnings();
+                JdbcCluster cluster = new JdbcCluster(directory, 1);
                 Connection holder = cluster.connect(Route.REMOTE);
                 Connection writer = cluster.connect(Route.LEADER, "lockTimeout=50ms")) {
             update(holder, "CREATE TABLE card(owner, pin)");
@@ -52,7 +54,11 @@ class BlockedStoreTest {
             assertThat(blockers(cluster))
                     .singleElement()
                     .asString()
-                    .contains("write lock", "INSERT INTO card VALUES(?, ?)");
+                    .contains("write lock")
+                    .doesNotContain("card");
+            assertThat(log.lines())
+                    .filteredOn(line -> line.contains("INSERT INTO card VALUES(?, ?)"))
+                    .hasSize(1);
             assertThat(cluster.leader().node().status().health().isReady()).isTrue();
             update(holder, "COMMIT");
             assertThat(blockers(cluster)).isEmpty();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.fixtures.Await;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.store.CrashPoints;
@@ -75,7 +76,7 @@ class DiskErrorsTest {
 
     private void assertStopped(LocalMember member) {
         assertThatThrownBy(() -> member.append(LocalMember.UPGRADE))
-                .isInstanceOf(IllegalStateException.class)
+                .isInstanceOf(StoreFailedException.class)
                 .hasMessageContaining(directory.resolve("db-1").toString())
                 .hasMessageContaining("Do not delete");
         assertThatThrownBy(member::dump).isInstanceOf(IllegalStateException.class);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.sql.certified.CertifiedDatabase;
 import dev.multipaxos.sql.effects.EffectApplier;
 import dev.multipaxos.sql.proto.SqlProto.Batch;
@@ -101,7 +102,7 @@ class LocalFailuresTest {
                     .setBatch(unknownSyntax().setEngine("4.0.0"))
                     .build();
             assertThatThrownBy(() -> member.append(batch))
-                    .isInstanceOf(IllegalStateException.class)
+                    .isInstanceOf(StoreFailedException.class)
                     .hasMessageContaining("4.0.0");
         }
         try (LocalMember again = new LocalMember(directory, log)) {
@@ -165,7 +166,7 @@ class LocalFailuresTest {
                 .setMigrate(rehearsed(member, "2").toBuilder().setEngine("3.7.0"))
                 .build()));
         assertThatThrownBy(member::catchUp)
-                .isInstanceOf(IllegalStateException.class)
+                .isInstanceOf(StoreFailedException.class)
                 .hasMessageContaining("3.7.0")
                 .hasMessageContaining("makes another schema");
         member.close();

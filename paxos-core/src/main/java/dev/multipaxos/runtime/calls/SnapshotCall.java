@@ -2,6 +2,8 @@ package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.runtime.loop.RequestBudget;
+import dev.multipaxos.util.ApplicationFailure;
+import java.util.Objects;
 
 /** The application's request for a snapshot. It completes with the slot of the snapshot. */
 public final class SnapshotCall extends Call<Long> {
@@ -42,7 +44,7 @@ public final class SnapshotCall extends Call<Long> {
         fail(new PaxosException.SnapshotFailed(
                 "node " + node + " could not take a snapshot of slot " + slot + ": " + why.getMessage()
                         + "; nothing was changed",
-                why));
+                why instanceof ApplicationFailure ? Objects.requireNonNull(why.getCause()) : why));
     }
 
     @Override

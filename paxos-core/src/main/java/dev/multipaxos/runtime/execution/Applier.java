@@ -12,6 +12,7 @@ import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.ApplicationFailure;
 import dev.multipaxos.util.OneLineLog;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -659,6 +660,8 @@ public final class Applier implements Job {
                     e);
             mailbox.add(new NotCaptured(executed, e));
             return;
+        } catch (Error e) {
+            throw ApplicationFailure.ofError("`snapshot` threw after slot " + executed, e);
         } finally {
             stall.onProgress(nanoTime.getAsLong()); // first, so that no command is blamed for this time
             stall.onCapturing(false);

@@ -7,6 +7,7 @@ import dev.multipaxos.ManagedStateMachine;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.ViewStateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Configuration;
@@ -20,9 +21,11 @@ import dev.multipaxos.runtime.store.QueryRunner;
 import dev.multipaxos.runtime.store.ViewQuery;
 import dev.multipaxos.runtime.store.WrittenOnceSnapshot;
 import dev.multipaxos.service.RequestService;
+import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.ApplicationFailure;
+import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
-import dev.multipaxos.wire.CommandText;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.MetadataUpdate;
 import dev.multipaxos.wire.WireException;
@@ -55,9 +58,6 @@ import org.jspecify.annotations.Nullable;
 public final class Execution<C, R> implements SlotExecution {
 
     private static final Codec<Long> SESSION_ID = Codec.int64();
-
-    /** Limits how much of a failed command is shown, because the message also reaches the health endpoints. */
-    private static final int SHOWN_CHARS_MAX = 200;
 
     /** Ends each message about application code that has failed on the log. */
     static final String SEE_REPAIR = ". See docs/guide/state-machines.md#repairing-an-apply-that-throws";
@@ -385,22 +385,24 @@ public final class Execution<C, R> implements SlotExecution {
         try {
             decoded = decode(command.payload());
         } catch (Throwable thrown) {
-            throw new IllegalStateException(
-                    "the codec cannot decode " + named(at, command) + ": " + thrown + ". " + ReplacedJar.remedy(thrown)
+            throw new ApplicationFailure(
+                    "the codec cannot decode " + named(at, command),
+                    thrown,
+                    ReplacedJar.remedy(thrown)
                             + "The command is chosen, and nothing is lost: start the node again with a version of the"
-                            + " application that can decode it" + SEE_REPAIR,
-                    thrown);
+                            + " application that can decode it" + SEE_REPAIR);
         }
         R result;
         try {
             result = stateMachine.apply(at, decoded);
         } catch (Throwable thrown) {
-            throw new IllegalStateException(
-                    "apply threw at " + named(at, command) + ": " + thrown + ". " + remedy(thrown)
+            throw new ApplicationFailure(
+                    "apply threw at " + named(at, command),
+                    thrown,
+                    remedy(thrown)
                             + "correct apply on all members so that it returns a result for this command (a"
                             + " rejection, if necessary), and restart the members: the command is then"
-                            + " executed again, and nothing is lost" + SEE_REPAIR,
-                    thrown);
+                            + " executed again, and nothing is lost" + SEE_REPAIR);
         }
         if (!watches.isEmpty()) {
             watches.changed(topic(decoded));
@@ -461,8 +463,8 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     private static String named(StateMachine.Context at, CommandReader command) {
-        return "slot " + at.slot() + ", log time " + at.logTime() + ", "
-                + CommandText.of(command.command(), SHOWN_CHARS_MAX);
+        return "slot " + at.slot() + ", log time " + at.logTime() + ", session " + command.session() + ", command "
+                + command.sequence() + " (" + command.payload().length() + " bytes)";
     }
 
     /**
@@ -480,7 +482,15 @@ public final class Execution<C, R> implements SlotExecution {
     }
 
     private Snapshot snapshot(long slot) {
-        Snapshot snapshot = stateMachine.snapshot();
+        Snapshot snapshot;
+        try {
+            snapshot = stateMachine.snapshot();
+        } catch (StoreFailedException e) {
+            throw e;
+        } catch (RuntimeException e) {
+            // A checkpoint consists of files, so its failure is the store's report about itself.
+            throw hasCheckpoints() ? e : new ApplicationFailure("`snapshot` threw", e, "");
+        }
         // A checkpoint lets the journal be trimmed up to this slot, but a restart deletes the checkpoint. The node can
         // then recover the slot only from the state machine's own store, so the slot must already be durable there.
         if (snapshot instanceof CapturedCheckpoint checkpoint
@@ -522,16 +532,16 @@ public final class Execution<C, R> implements SlotExecution {
             if (durable == null) {
                 stateMachine.restore(in);
             } else if (files != null && durable instanceof CheckpointStateMachine<C, R> engine) {
-                engine.installCheckpoint(header.slot(), entries(header.slot(), sessions.takeAll()), files);
+                installCheckpoint(engine, header.slot(), files);
             } else {
                 durable.install(header.slot(), entries(header.slot(), sessions.takeAll()), in);
             }
         } catch (IOException | RuntimeException e) {
-            throw new IllegalStateException(
+            throw new ApplicationFailure(
                     "the state machine could not be restored from the snapshot of slot " + header.slot()
-                            + ", and its state is now undefined: " + e.getMessage()
-                            + ". If its code is correct, start the node again",
-                    e);
+                            + ", and its state is now undefined",
+                    e,
+                    "If its code is correct, start the node again");
         } finally {
             Thread.interrupted();
         }
@@ -540,6 +550,15 @@ public final class Execution<C, R> implements SlotExecution {
         }
         watches.changed(null);
         publish();
+    }
+
+    /** A checkpoint consists of files, so an I/O error is the store's report about itself, which anybody may read. */
+    private void installCheckpoint(CheckpointStateMachine<C, R> engine, long slot, Path files) throws StorageException {
+        try {
+            engine.installCheckpoint(slot, entries(slot, sessions.takeAll()), files);
+        } catch (IOException e) {
+            throw new StorageException(StorageException.Code.IO_FAILED, FileErrors.explain(e), e);
+        }
     }
 
     /**

@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.execution;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.StateMachineWrapper;
 import dev.multipaxos.runtime.loop.NodeLog;
+import dev.multipaxos.util.ApplicationFailure;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.FeatureLevels;
 import java.lang.reflect.Proxy;
@@ -172,11 +173,12 @@ public final class LogEvents {
         return next.plusNanos(999_999).toEpochMilli();
     }
 
-    private static IllegalStateException failed(String what, Throwable thrown) {
-        return new IllegalStateException(
-                what + ": " + thrown + ". " + Execution.remedy(thrown)
+    private static ApplicationFailure failed(String what, Throwable thrown) {
+        return new ApplicationFailure(
+                what,
+                thrown,
+                Execution.remedy(thrown)
                         + "correct the state machine on all members, and restart them: the method is called again,"
-                        + " and nothing is lost" + Execution.SEE_REPAIR,
-                thrown);
+                        + " and nothing is lost" + Execution.SEE_REPAIR);
     }
 }

@@ -1,10 +1,13 @@
 package dev.multipaxos.runtime.execution;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.runtime.checkpoint.CheckpointStore;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.ApplicationFailure;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.InstanceId;
@@ -140,7 +143,7 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
             if (failure == null) {
                 IllegalStateException refusal =
                         refused(id, in.position(), dispensable.getAsBoolean() && dismiss(id), e);
-                if (e instanceof Error error && !(e instanceof VirtualMachineError)) {
+                if (e instanceof LinkageError error) {
                     LOG.error("{}", refusal.getMessage());
                     throw error;
                 }
@@ -173,10 +176,12 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
     private static IllegalStateException refused(
             SnapshotStore.Id id, long position, boolean isDismissed, Throwable failure) {
         String replaced = ReplacedJar.remedy(failure);
-        Throwable cause = failure.getCause() == null || !replaced.isEmpty() ? failure : failure.getCause();
-        return new IllegalStateException(
+        Throwable cause = failure instanceof ApplicationFailure ? requireNonNull(failure.getCause()) : failure;
+        return new ApplicationFailure(
                 "`restore` failed on the snapshot of slot " + id.slot() + " after " + position + " of " + id.bytes()
-                        + " bytes: " + cause + ". " + replaced
+                        + " bytes",
+                cause,
+                replaced
                         + (replaced.isEmpty() ? "Either" : "If that does not help, either")
                         + " `restore` does not read the format that `writeTo` writes, or `writeTo` did"
                         + " not write all data: if `writeTo` wraps the stream, in a BufferedOutputStream"
@@ -185,8 +190,7 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
                         + (isDismissed
                                 ? "The next start skips this snapshot: the previous snapshot and the log after it"
                                         + " hold the complete state"
-                                : "The snapshot is kept, and the next start reads it again"),
-                failure);
+                                : "The snapshot is kept, and the next start reads it again"));
     }
 
     /**

@@ -32,6 +32,7 @@ import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.runtime.startup.MemberStart;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.ApplicationFailure;
 import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
@@ -235,7 +236,9 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
             throw new StorageException(
                     StorageException.Code.DAMAGED,
                     "`restore` of " + type + " does not read what `writeTo` writes: "
-                            + Objects.requireNonNullElse(e.getCause(), e)
+                            + (e instanceof ApplicationFailure
+                                    ? ApplicationFailure.describe(Objects.requireNonNull(e.getCause()))
+                                    : e)
                             + ". If `writeTo` wraps the stream, it must call flush() at the end. No data is lost, but"
                             + " the log grows until this is fixed",
                     e);

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.snapshot;
 
 import dev.multipaxos.Retention;
 import dev.multipaxos.runtime.metadata.CursorLag;
+import dev.multipaxos.util.ApplicationFailure;
 import dev.multipaxos.wire.PeerText;
 import java.util.List;
 
@@ -96,7 +97,8 @@ final class OverdueTrim {
     }
 
     void failed(Throwable why) {
-        failure = "the last snapshot failed (" + PeerText.oneLine(why.toString())
+        String text = why instanceof ApplicationFailure ? ApplicationFailure.describe(why) : why.toString();
+        failure = "the last snapshot failed (" + PeerText.oneLine(text)
                 + "). Correct `snapshot` or `writeTo`, or make room for the snapshot; it is retried automatically";
     }
 

@@ -14,6 +14,7 @@ import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.ApplicationFailure;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.BootstrapConfig;
 import java.io.IOException;
@@ -310,8 +311,10 @@ public final class SnapshotJob implements Job {
                 // Thrown by the state machine, or thrown by the store and passed on by the state machine.
             } catch (IOException | RuntimeException e) {
                 out.throwBug();
-                failed(state, e);
+                failed(state, e instanceof StorageException ? e : new ApplicationFailure("`writeTo` threw", e, ""));
                 return;
+            } catch (Error e) {
+                throw ApplicationFailure.ofError("`writeTo` threw for the snapshot of slot " + state.slot(), e);
             }
             out.finish();
             taken(state, new Taken(writer.commit(), now, isTried), measured, startNanos);

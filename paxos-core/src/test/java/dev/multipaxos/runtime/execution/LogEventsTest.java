@@ -221,7 +221,8 @@ class LogEventsTest {
         levels.raise("The test", FeatureLevels.EVENTS);
         assertThatThrownBy(
                         () -> new LogEvents(clumsy, levels, new Watches()).fire(new ApplyContext(7, Instant.EPOCH, 0)))
-                .hasMessageContaining("onTimer threw at slot 7: java.lang.IllegalStateException: no such order")
+                .hasMessageContaining("onTimer threw at slot 7: java.lang.IllegalStateException (details in")
+                .hasRootCauseMessage("no such order")
                 .hasMessageContaining("correct the state machine on all members");
     }
 }

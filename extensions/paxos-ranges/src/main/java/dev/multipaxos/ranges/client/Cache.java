@@ -106,7 +106,7 @@ public final class Cache {
                 .thenCompose(response -> {
                     if (response.getStatus() == Status.MOVED) {
                         abandon(place);
-                        return client.prepareRetry(place.range(), place.keys(), response, retryBackoff);
+                        return client.prepareRetry(place.range(), response, retryBackoff);
                     }
                     confirm(section, response, requestedNanos);
                     return Futures.done();

@@ -203,7 +203,7 @@ public final class Caller {
             format = Messages.FORMAT_2;
         }
         if (response.getStatus() == Status.INVALID) {
-            throw new PaxosException.NotExecuted(response.getText());
+            throw new PaxosException.NotExecuted(Messages.textWithoutKeys(response));
         } else if (response.getStatus() == Status.TIMELESS) {
             throw new RangesException.WrongClock("the host that leads the group \""
                     + GroupNames.of(GroupNames.DIRECTORY) + "\" cannot read its clock: " + response.getText());

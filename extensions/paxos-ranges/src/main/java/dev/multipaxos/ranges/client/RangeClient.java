@@ -95,7 +95,7 @@ public final class RangeClient {
                                 && (!response.hasHolder() || canIgnore.test(response.getHolder()))) {
                             return completedFuture(Page.of(requested, response));
                         }
-                        return prepareRetry(place.range(), requested, response, retryBackoff)
+                        return prepareRetry(place.range(), response, retryBackoff)
                                 .thenCompose(past ->
                                         newest(keys, limit, Groups.Reach.LINEARIZABLE, canIgnore, retryBackoff));
                     });
@@ -107,7 +107,7 @@ public final class RangeClient {
      * locked the keys, this method tries to learn that transaction's outcome and to finish it. A client whose commands
      * are refused waits for the range's leader to do so.
      */
-    CompletableFuture<Void> prepareRetry(int range, Span keys, Response response, RetryBackoff retryBackoff) {
+    CompletableFuture<Void> prepareRetry(int range, Response response, RetryBackoff retryBackoff) {
         if (response.hasHolder()) {
             return transactionResolver
                     .onBlocked(range, response.getHolder(), retryBackoff)
@@ -122,7 +122,7 @@ public final class RangeClient {
             Futures.logFailure(advanceClock(response.getTransfers(0).getTo()));
         }
         return retryBackoff.isExpired()
-                ? failedFuture(new PaxosException.Unavailable(retryBackoff.giveUp(moved(range, keys.toString()))))
+                ? failedFuture(new PaxosException.Unavailable(retryBackoff.giveUp(moved(range, "the requested keys"))))
                 : retryBackoff.pauseForMove();
     }
 

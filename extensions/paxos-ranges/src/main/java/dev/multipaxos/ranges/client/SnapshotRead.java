@@ -98,7 +98,7 @@ public final class SnapshotRead implements Source {
                     .read(place.range(), reach, Request.newBuilder().setRead(read))
                     .thenCompose(response -> response.getStatus() == Status.OK
                             ? completedFuture(take(Page.of(requested, response)))
-                            : handleRejection(place.range(), requested, response, retryBackoff)
+                            : handleRejection(place.range(), response, retryBackoff)
                                     .thenCompose(past -> read(keys, limit, Groups.Reach.LINEARIZABLE, retryBackoff)));
         });
     }
@@ -111,8 +111,7 @@ public final class SnapshotRead implements Source {
         return page;
     }
 
-    private CompletableFuture<Void> handleRejection(
-            int range, Span keys, Response response, RetryBackoff retryBackoff) {
+    private CompletableFuture<Void> handleRejection(int range, Response response, RetryBackoff retryBackoff) {
         return switch (response.getStatus()) {
             case BEHIND ->
                 advanceClock(range, retryBackoff).thenCompose(heard -> onClockAdvanced(range, heard, retryBackoff));
@@ -121,7 +120,7 @@ public final class SnapshotRead implements Source {
                         + " is at " + Time.show(response.getClock())
                         + ". A range keeps overwritten versions for 60 s, and at most 32 MiB of them: read"
                         + " less in one view, and continue in a new view"));
-            default -> client.prepareRetry(range, keys, response, retryBackoff);
+            default -> client.prepareRetry(range, response, retryBackoff);
         };
     }
 

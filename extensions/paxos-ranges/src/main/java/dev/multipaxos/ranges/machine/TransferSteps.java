@@ -216,6 +216,6 @@ final class TransferSteps {
     private static Response.Builder unknown(RangeState state, long transfer) {
         return transfer <= state.lastTransfer
                 ? Messages.response(Status.DONE)
-                : Messages.invalid("transfer " + transfer + " is not at this step in the range of " + state.span);
+                : Messages.invalid("transfer " + transfer + " is not at this step" + Messages.BEFORE_KEYS + state.span);
     }
 }

@@ -20,6 +20,9 @@ import java.util.function.Predicate;
  * result may be a rejection.
  */
 public final class Messages {
+    /** Precedes the keys in the text of a response. */
+    public static final String BEFORE_KEYS = " in the range of ";
+
     public static final Codec<Request> REQUESTS =
             codec(Request.parser(), "request", request -> request.getKindCase() != Request.KindCase.KIND_NOT_SET);
 
@@ -75,6 +78,15 @@ public final class Messages {
 
     public static Response.Builder invalid(String why) {
         return response(Status.INVALID).setText(why);
+    }
+
+    /**
+     * {@return the text of an invalid response without keys, so that the health may show it} The response itself cannot
+     * omit them, because members of all versions must compute the same result.
+     */
+    public static String textWithoutKeys(Response response) {
+        int keys = response.getText().indexOf(BEFORE_KEYS);
+        return keys < 0 ? response.getText() : response.getText().substring(0, keys);
     }
 
     /**

@@ -181,9 +181,10 @@ final class Migrations {
         if (migration.getEngine().equals(engine)) {
             return "no member has tried this migration out: it " + how;
         }
+        String shown = cause == null ? how : "cannot be carried out (details in the member's log)"; // It may quote SQL.
         throw new IllegalStateException(
                 "the migration '" + migration.getId() + "' passed its trial run with SQLite " + migration.getEngine()
-                        + ", but with this member's SQLite " + engine + " it " + how
+                        + ", but with this member's SQLite " + engine + " it " + shown
                         + ". Start this member with the same version of sqlite-jdbc as the others",
                 cause);
     }

@@ -236,8 +236,7 @@ public final class EffectApplier {
             }
             throw new IllegalStateException(
                     "the leader executed batch " + (batch + 1) + " with SQLite " + next.getEngine()
-                            + ", but this member's SQLite " + engine + " cannot apply it: "
-                            + Connections.briefMessage(e)
+                            + ", but this member's SQLite " + engine + " cannot apply it (details in the member's log)"
                             + ". Start this member with the same version of sqlite-jdbc as the others",
                     e);
         }

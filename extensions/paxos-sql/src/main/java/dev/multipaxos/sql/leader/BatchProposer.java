@@ -158,8 +158,9 @@ final class BatchProposer {
         if (result != null && result.hasCommitted()) {
             batch.finished.forEach(one -> one.step().respond(one.response()));
         } else if (result != null && result.hasRefused()) {
-            batch.respond(
-                    failed(Failure.Kind.FAILED, "the members cannot apply the transaction: " + result.getRefused()));
+            // The reason may quote any transaction of the batch.
+            String why = batch.finished.size() == 1 ? result.getRefused() : "their logs have the reason";
+            batch.respond(failed(Failure.Kind.FAILED, "the members cannot apply the transaction: " + why));
         } else if (failure == null) {
             batch.respond(Step.LOST); // Another leader's batch was chosen first.
         } else {

@@ -149,17 +149,25 @@ public final class Sequencer implements AutoCloseable {
         transferring.add(caller);
     }
 
-    /** {@return a description of the transaction that blocks writers; empty if none does} Any thread may call this. */
+    /**
+     * {@return a description of the transaction that blocks writers; empty if none does} Its statement is the user's
+     * data, and is only logged. Any thread may call this.
+     */
     public Optional<String> blocker() {
         Transaction holder = builder.holding();
         if (holder == null || !holder.hasBlockedOthers || holder.heldNanos() < BLOCKING_NANOS) {
             return Optional.empty();
         }
-        String sql = holder.firstSql;
-        return Optional.of("a SQL transaction has held the write lock for "
-                + TimeUnit.NANOSECONDS.toSeconds(holder.heldNanos()) + " s, and blocks other writers ("
-                + (sql.isEmpty() ? "it has run no statement" : "its first statement: " + SqlText.withoutValues(sql))
-                + ")");
+        if (!holder.isLoggedAsBlocker) {
+            holder.isLoggedAsBlocker = true;
+            String sql = holder.firstSql;
+            LOG.warn(
+                    "a SQL transaction blocks other writers; {}",
+                    sql.isEmpty() ? "it has run no statement" : "its first statement: " + SqlText.withoutValues(sql));
+        }
+        return Optional.of(
+                "a SQL transaction has held the write lock for " + TimeUnit.NANOSECONDS.toSeconds(holder.heldNanos())
+                        + " s, and blocks other writers (the member's log has its first statement)");
     }
 
     private void run() {

@@ -32,6 +32,9 @@ final class Transaction {
     /** Whether another transaction has waited while this one held the lock. Any thread may read this. */
     volatile boolean hasBlockedOthers;
 
+    /** Whether the log has named this transaction as the one that blocks writers. Any thread may set this. */
+    volatile boolean isLoggedAsBlocker;
+
     /** The application's thread that sent the latest step; 0 if it is unknown. */
     long thread;
 

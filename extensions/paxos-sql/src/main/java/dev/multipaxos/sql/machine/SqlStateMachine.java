@@ -6,6 +6,7 @@ import dev.multipaxos.Snapshot;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.service.RequestService;
 import dev.multipaxos.service.ServiceLink;
+import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.sql.certified.CertifiedDatabase;
 import dev.multipaxos.sql.effects.RowDigest;
 import dev.multipaxos.sql.leader.Cluster;
@@ -25,6 +26,7 @@ import dev.multipaxos.sql.store.Checkpoints;
 import dev.multipaxos.sql.store.CrashPoints;
 import dev.multipaxos.sql.store.DatabaseFiles;
 import dev.multipaxos.sql.store.Readers;
+import dev.multipaxos.util.FileErrors;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -230,13 +232,15 @@ public final class SqlStateMachine
     @Override
     public Reply apply(Context at, Request command) {
         if (broken != null) {
-            throw new IllegalStateException(broken);
+            throw new StoreFailedException(broken, null);
         }
-        store().checkSynced();
         try {
+            store().checkSynced();
             return new CommandApplier(store(), crashPoints).apply(at, command);
         } catch (SQLException e) {
             throw failed(e);
+        } catch (IllegalStateException | UncheckedIOException e) { // These describe the database, and give a remedy.
+            throw new StoreFailedException(String.valueOf(e.getMessage()), e);
         }
     }
 
@@ -442,7 +446,11 @@ public final class SqlStateMachine
 
     @Override
     public void install(long installed, List<Entry> entries, InputStream in) throws IOException {
-        store().install(installed, entries, in);
+        try {
+            store().install(installed, entries, in);
+        } catch (IOException e) { // The health shows the message of this class, but not that of any IOException.
+            throw new StorageException(StorageException.Code.IO_FAILED, FileErrors.explain(e), e);
+        }
     }
 
     // ---- shutdown

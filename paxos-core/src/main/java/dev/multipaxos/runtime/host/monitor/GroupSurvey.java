@@ -14,6 +14,7 @@ import dev.multipaxos.runtime.divergence.Disagreement;
 import dev.multipaxos.runtime.execution.ApplyStall;
 import dev.multipaxos.runtime.metadata.GroupMetadata;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.ApplicationFailure;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.work.CursorLimits;
@@ -50,10 +51,10 @@ public final class GroupSurvey {
     private static final int EXAMPLE_CHARS_MAX = 300;
 
     /**
-     * The maximum length of the message of a failed store or storage. The limit is generous, because the message ends
-     * with the remedy, which must not be cut off.
+     * The maximum length of the message of a failed store, storage or state machine. The limit is generous, because
+     * the message ends with the remedy, which must not be cut off.
      */
-    private static final int STORE_FAILURE_CHARS_MAX = 1_000;
+    private static final int FAILURE_CHARS_MAX = 1_000;
 
     private record Ranked(long severity, String name, Supplier<String> description) {}
 
@@ -309,15 +310,13 @@ public final class GroupSurvey {
 
     private static String describe(Reason reason, GroupSample group, long amount) {
         GroupStatus status = group.status();
-
+        Throwable failure = status.failure();
         String text = switch (reason) {
-            // Report the root cause. The outer exception quotes the command, which may appear in the log output but
-            // must not be sent to clients.
             case GROUPS_STOPPED ->
                 PeerText.oneLine(String.valueOf(
-                        status.failure() instanceof StoreFailedException ofStore
-                                ? ofStore.getMessage()
-                                : GroupWarnings.rootCause(status.failure())));
+                        failure instanceof StoreFailedException || failure instanceof ApplicationFailure
+                                ? failure.getMessage()
+                                : failure));
             case GROUPS_LEADERLESS ->
                 group.commitObstacle().isEmpty()
                         ? "no leader for " + amount + " s, hosts " + holders(group.entry())
@@ -337,10 +336,11 @@ public final class GroupSurvey {
             case MOVES_STUCK -> "moving to hosts " + status.hosts() + " for " + amount + " s";
             default -> "";
         };
-        int most = status.failure() instanceof StoreFailedException
-                        || status.failure() instanceof StorageException
-                        || status.failure() instanceof PaxosException.StorageRefused
-                ? STORE_FAILURE_CHARS_MAX
+        int most = failure instanceof StoreFailedException
+                        || failure instanceof ApplicationFailure
+                        || failure instanceof StorageException
+                        || failure instanceof PaxosException.StorageRefused
+                ? FAILURE_CHARS_MAX
                 : EXAMPLE_CHARS_MAX;
         return text.length() > most ? text.substring(0, most) + "…" : text;
     }

@@ -109,7 +109,7 @@ public final class GroupWarnings {
         return kind + " " + root.getClass().getName() + (stack.length == 0 ? "" : " " + stack[0]);
     }
 
-    static @Nullable Throwable rootCause(@Nullable Throwable failure) {
+    private static @Nullable Throwable rootCause(@Nullable Throwable failure) {
         Throwable root = failure;
         for (int i = 0; i < CAUSES_MAX && root != null && root.getCause() != null; i++) {
             root = root.getCause();
