@@ -266,7 +266,8 @@ class ApplierTest {
         assertThat(work())
                 .anyMatch(loopEvent -> loopEvent instanceof Applier.NotCaptured failed
                         && failed.slot() == 3
-                        && "cannot capture".equals(failed.why().getMessage()));
+                        && failed.why().getCause() instanceof IllegalArgumentException cause
+                        && "cannot capture".equals(cause.getMessage()));
         assertThat(apply.executedUpTo()).isEqualTo(4);
         assertThat(job.hasWork()).isFalse();
     }
@@ -371,7 +372,7 @@ class ApplierTest {
         assertThatThrownBy(() -> new SnapshotRestorer(store, HeapSnapshots.FOUNDING, fails).restore(id))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("slot 10")
-                .hasMessageContaining("restore failed midway");
+                .hasRootCauseMessage("restore failed midway");
     }
 
     @Test

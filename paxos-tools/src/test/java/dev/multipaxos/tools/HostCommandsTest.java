@@ -196,7 +196,8 @@ class HostCommandsTest {
         await(() -> run("status").out().contains("stopped on host 1"));
         assertFails(1, "\"7\"    counter  [1, 2, 3]", "status");
         await(() -> run("status").out().contains("\": partly unavailable\n"));
-        assertFails(1, "the counter cannot be decremented", "status");
+        assertFails(1, "java.lang.IllegalArgumentException (details in the member's log)", "status");
+        assertThat(run("status").out()).doesNotContain("cannot be decremented");
         assertFails(1, "no snapshot of \"7\": a failure has stopped the group on host 1", "snapshot", "1");
         hosts.get(2).close();
         assertFails(1, "host 3 does not respond", "status", "--groups");

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * requires {@code paxos-ranges}, which is not a transitive dependency of this module.
  *
  * <p>Addresses have the same form as for {@link LivePage}. Like that page, this page has no authentication. The page
- * shows no values. It shows a start key only if {@link Ranges#split} set it, and otherwise only the key's table, because
- * an automatic split begins a range at a stored key.
+ * shows no values. It shows a start key only if {@link Ranges#split} set it, and otherwise only the key's table,
+ * because an automatic split begins a range at a stored key.
  *
  * <p>Each call of {@code status} costs one read per range. The page uses these terms:
  *

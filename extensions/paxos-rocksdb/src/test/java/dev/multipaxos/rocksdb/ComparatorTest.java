@@ -108,7 +108,10 @@ class ComparatorTest {
                 Cluster.await(() -> catchThrowable(() -> table.state().get(bytes("0"))) != null);
                 assertThatThrownBy(table::endSlot)
                         .isInstanceOf(StoreFailedException.class)
-                        .hasMessageContainingAll("comparator", "\"default\"", "planted", directory.toString());
+                        .hasMessageContainingAll("comparator", "\"default\"", directory.toString())
+                        .hasMessageNotContaining("planted")
+                        .rootCause()
+                        .hasMessageContaining("planted");
             }
             arm.run();
         }

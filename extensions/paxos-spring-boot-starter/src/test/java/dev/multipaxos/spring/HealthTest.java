@@ -39,7 +39,9 @@ class HealthTest {
             WAIT.until(() -> health(context).startsWith("UP "));
             var unused = node(context).propose(-1L);
             WAIT.until(() -> health(context).startsWith("DOWN "));
-            assertThat(health(context)).contains("reason=STOPPED", "the counter cannot be decremented", "advice=");
+            assertThat(health(context))
+                    .contains("reason=STOPPED", "apply threw at slot", "advice=")
+                    .doesNotContain("cannot be decremented");
         });
     }
 

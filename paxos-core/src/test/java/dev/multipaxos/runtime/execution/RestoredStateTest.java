@@ -235,7 +235,8 @@ class RestoredStateTest {
         SnapshotStore.Id id = snapshot(0);
         store.fails = true;
         assertThatThrownBy(() -> restorer.restore(id))
-                .hasMessageContaining("java.io.IOException: no such field. Either `restore` does not read")
+                .hasMessageContaining("java.io.IOException (details in the member's log). Either `restore` does not")
+                .hasRootCauseMessage("no such field")
                 .hasMessageContaining("The next start skips this snapshot");
         assertThat(verifyingStore.events).containsExactly("dismissed");
     }

@@ -407,6 +407,7 @@ class CallbacksTest {
             node.propose(1L).join();
             assertThatThrownBy(() -> node.snapshot().join())
                     .hasCauseInstanceOf(PaxosException.SnapshotFailed.class)
+                    .rootCause()
                     .hasMessageContaining("paxos-1-snapshot")
                     .hasMessageContaining("thenCompose");
             assertThat(node.propose(2L).join()).isEqualTo(2);

@@ -119,7 +119,8 @@ class HostMonitoringTest {
             Cluster.await(() -> stopped.get() == GROUPS);
 
             assertThat(hosts.get(1).status().health().toString())
-                    .contains("groups are stopped", "cannot be decremented");
+                    .contains("groups are stopped", "apply threw at slot")
+                    .doesNotContain("cannot be decremented");
         }
         // A host logs a repeated message once, and later logs a summary of the repetitions, at the latest when the host
         // is closed. A slow run may log a second summary.

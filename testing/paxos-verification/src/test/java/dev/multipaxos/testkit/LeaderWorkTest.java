@@ -180,7 +180,8 @@ class LeaderWorkTest {
                     .filteredOn(problem -> problem.reason() == NodeHealth.Reason.WORK_FAILED)
                     .singleElement()
                     .asString()
-                    .contains("LeaderWorkTest", "a bug in the work");
+                    .contains("LeaderWorkTest", "IllegalStateException")
+                    .doesNotContain("a bug in the work");
             registration.close();
             assertThat(node.status().health().has(NodeHealth.Reason.WORK_FAILED))
                     .isFalse();

@@ -168,7 +168,8 @@ class PaxosHostTest {
 
         assertThatThrownBy(() -> hosts.counter(1, "g2").propose(-1L).join())
                 .hasCauseInstanceOf(PaxosException.NodeStopped.class)
-                .hasMessageContaining("the counter cannot be decremented");
+                .hasMessageContaining("apply threw at slot")
+                .hasRootCauseMessage("the counter cannot be decremented");
 
         await(() -> !stopped.isEmpty());
         assertThat(stopped).containsOnly("g2");

@@ -157,12 +157,12 @@ class SnapshotsTest {
         counter.inSnapshot = new IllegalArgumentException("capture failed");
         assertThatThrownBy(() -> node.snapshot().join())
                 .hasCauseInstanceOf(PaxosException.SnapshotFailed.class)
-                .hasMessageContaining("capture failed");
+                .hasRootCauseMessage("capture failed");
         counter.inSnapshot = null;
         counter.inWriting = new IllegalArgumentException("write failed");
         assertThatThrownBy(() -> node.snapshot().join())
                 .hasCauseInstanceOf(PaxosException.SnapshotFailed.class)
-                .hasMessageContaining("write failed");
+                .hasRootCauseMessage("write failed");
         assertThat(node.status().snapshot().slot()).isZero();
         assertThat(single.disk(1).trimmedUpTo(1)).isZero();
         counter.inWriting = null;

@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.host.monitor;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.NodeLog.Warning;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.util.ApplicationFailure;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.PeerText;
 import java.util.ArrayList;
@@ -182,10 +183,9 @@ public final class GroupWarnings {
         String what = key.isEmpty()
                 ? repeats.count + " warnings of various kinds were reported"
                 : "a message was repeated " + (repeats.count == 1 ? "once" : repeats.count + " times");
+        Throwable cause = last.cause() instanceof ApplicationFailure failure ? failure.getCause() : last.cause();
         return "host " + host + ": " + what + (groups == 0 ? "" : by) + "; level DEBUG shows each. The last one: "
                 + last.message()
-                + (last.cause() == null
-                        ? ""
-                        : " (" + PeerText.oneLine(last.cause().toString()) + ")");
+                + (cause == null ? "" : " (" + PeerText.oneLine(cause.toString()) + ")");
     }
 }
