@@ -77,14 +77,13 @@ final class MemberOptionsCheck {
                 List.of(),
                 addresses.stream().map(String::strip).toList(),
                 "",
-                name.strip(),
-                true);
+                name.strip());
     }
 
     /**
-     * {@return a copy of the options whose join settings have the values that were passed to the builder's {@code
-     * zone(…)} and {@code allowBootstrap(…)} methods} An empty zone leaves the zone unchanged. The transport of
-     * the copy dials {@link LoopbackSpellings loopback addresses as they were written}.
+     * {@return a copy of the options whose join settings have the value that was passed to the builder's {@code
+     * zone(…)} method} An empty zone leaves the zone unchanged. The transport of the copy dials {@link
+     * LoopbackSpellings loopback addresses as they were written}.
      */
     static MemberOptions completed(MemberOptions given) {
         MemberOptions options = given.with(copy -> {
@@ -95,13 +94,10 @@ final class MemberOptionsCheck {
         JoinConfig join = options.joinConfig;
         if (join != null) {
             JoinConfig zoned = options.zone.isEmpty() ? join : join.inZone(options.zone);
-            return options.with(copy -> copy.joinConfig = options.allowBootstrap ? zoned : zoned.withoutBootstrap());
+            return options.with(copy -> copy.joinConfig = zoned);
         } else if (!options.zone.isEmpty()) {
             throw new PaxosException.InvalidConfiguration(
                     List.of("zone(…) needs cluster(…) or join(…); with member(…), use Membership.withZones"));
-        } else if (!options.allowBootstrap) {
-            throw new PaxosException.InvalidConfiguration(List.of(
-                    "allowBootstrap(false) needs cluster(…) or join(…); member(…) bootstraps on an empty directory"));
         }
         return options;
     }

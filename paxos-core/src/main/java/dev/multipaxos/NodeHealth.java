@@ -128,8 +128,6 @@ public final class NodeHealth {
          * host reports the stores of all its groups, with one entry per group type and volume.
          */
         STORE_DISK_LOW(false),
-        /** An encryption key is configured, but it does not cover a store: {@link NodeStatus.Storage#stores}. */
-        STORE_UNENCRYPTED(false),
         /**
          * Some replicas on this host must fetch data from other hosts: they have lost their store or other data, or are
          * copying the log that the change feed retains.
@@ -166,7 +164,11 @@ public final class NodeHealth {
         /**
          * Quorums count zones, so that the loss of one member can stop a cluster that a majority would keep running.
          */
-        UNSAFE_ZONES(false);
+        UNSAFE_ZONES(false),
+        /** The member would create an empty cluster if all volumes were missing: {@link NodeStatus#bootstrapAllowed}. */
+        BOOTSTRAP_ALLOWED(false),
+        /** The member's data ends with its container or its machine's power: {@link NodeStatus#ephemeralStorage}. */
+        STORAGE_EPHEMERAL(false);
 
         private final boolean keepsFromWork;
 

@@ -450,7 +450,9 @@ public final class NodeStatus extends NodeStatusProperties {
                         from.joining,
                         from.unlisted),
                 from.security,
-                from.portGaps);
+                from.portGaps,
+                from.bootstrapAllowed,
+                from.ephemeralStorage);
     }
 
     /**
@@ -524,7 +526,9 @@ public final class NodeStatus extends NodeStatusProperties {
     public NodeStatusBuilder toBuilder() {
         NodeStatusBuilder builder = builder();
         builder.portGaps = portGaps();
-        return builder.node(node())
+        return builder.bootstrapAllowed(bootstrapAllowed())
+                .ephemeralStorage(ephemeralStorage())
+                .node(node())
                 .group(group())
                 .role(role())
                 .leader(leader())
@@ -691,6 +695,19 @@ public final class NodeStatus extends NodeStatusProperties {
         return values.portGaps;
     }
 
+    /** {@return whether a member that is not local runs with {@code allowBootstrap(true)} although it has data} */
+    public boolean bootstrapAllowed() {
+        return values.bootstrapAllowed;
+    }
+
+    /**
+     * {@return a description of each place where the member keeps data on a file system that does not last} It is empty
+     * for a local member, and with {@code allowEphemeralStorage(true)}.
+     */
+    public List<String> ephemeralStorage() {
+        return values.ephemeralStorage;
+    }
+
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof NodeStatus status && values.equals(status.values);
@@ -722,7 +739,9 @@ public final class NodeStatus extends NodeStatusProperties {
             Peers peers,
             Members membership,
             SecurityStatus security,
-            List<String> portGaps) {
+            List<String> portGaps,
+            boolean bootstrapAllowed,
+            List<String> ephemeralStorage) {
 
         @Override
         public String toString() {

@@ -84,6 +84,8 @@ public final class NodeStatusBuilder {
     int phase2;
     SecurityStatus security = SecurityStatus.NONE;
     List<String> portGaps = List.of();
+    boolean bootstrapAllowed;
+    List<String> ephemeralStorage = List.of();
 
     NodeStatusBuilder() {}
 
@@ -466,6 +468,18 @@ public final class NodeStatusBuilder {
     /** Sets {@link NodeStatus#portGaps}. The default is empty. */
     public NodeStatusBuilder portGaps(List<String> portGaps) {
         this.portGaps = List.copyOf(portGaps);
+        return this;
+    }
+
+    /** Sets {@link NodeStatus#bootstrapAllowed}. The default is false. */
+    public NodeStatusBuilder bootstrapAllowed(boolean bootstrapAllowed) {
+        this.bootstrapAllowed = bootstrapAllowed;
+        return this;
+    }
+
+    /** Sets {@link NodeStatus#ephemeralStorage}. The default is empty. */
+    public NodeStatusBuilder ephemeralStorage(List<String> ephemeralStorage) {
+        this.ephemeralStorage = List.copyOf(ephemeralStorage);
         return this;
     }
 

@@ -390,9 +390,9 @@ public final class PaxosHost implements AutoCloseable {
          *
          * <p>With an empty data directory, the host joins the running cluster, and replaces any member that had its
          * address. It bootstraps a new cluster only if every listed machine confirms that its own directory is empty
-         * too. If it can neither join nor bootstrap, the host waits in the background, and {@link #start} still
-         * returns. Meanwhile, the host's health reports the problem {@link NodeHealth.Reason#JOINING}, and calls wait
-         * until their deadline.
+         * too, and beyond loopback only {@linkplain #allowBootstrap when an operator asks for it}. If it can neither
+         * join nor bootstrap, the host waits in the background, and {@link #start} still returns. Meanwhile, its health
+         * reports the problem {@link NodeHealth.Reason#JOINING}, and calls wait until their deadline.
          *
          * @param name the case-sensitive name of the cluster, which cannot be changed later
          * @param addresses the {@code host:port} of every machine, in any order
@@ -406,14 +406,33 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
-         * Sets whether a host that uses {@link #cluster} may bootstrap a new cluster. The default is true. Pass false
-         * once the cluster exists: if all listed directories are empty after that, the hosts wait instead of starting
-         * a second, empty cluster. The host still joins a running cluster and replaces a lost member.
+         * Sets whether a host with an empty data directory may create a new cluster. By default only a <i>local</i>
+         * host does so by itself: one whose bind address and member addresses are all written as {@code localhost},
+         * {@code 127.x.x.x} or {@code ::1}. Any other host waits for {@code paxos init} or {@link
+         * dev.multipaxos.operator.Operator#init} if it uses {@link #cluster}, and fails to start if it uses {@link
+         * #member}. Joining a running cluster and replacing a lost member never depend on this setting.
+         *
+         * <p>With false, the host creates no cluster, not even for {@code init}. With true, it also creates one when
+         * the volumes of an existing cluster are merely missing. A host that has data and is not local therefore warns
+         * with {@link NodeHealth.Reason#BOOTSTRAP_ALLOWED}.
          *
          * @param allowBootstrap whether a new cluster may be created
          */
         public Builder allowBootstrap(boolean allowBootstrap) {
             options.allowBootstrap = allowBootstrap;
+            return this;
+        }
+
+        /**
+         * Sets whether the data directory and the stores may be on a file system that ends with its container or its
+         * machine's power: {@code tmpfs}, {@code ramfs} or {@code overlay}. The default is false. A host that is not
+         * {@linkplain #allowBootstrap local} then fails to start there if its data directory is empty, and otherwise
+         * warns with {@link NodeHealth.Reason#STORAGE_EPHEMERAL}.
+         *
+         * @param allowEphemeralStorage whether the loss of acknowledged commands is acceptable, as in a test
+         */
+        public Builder allowEphemeralStorage(boolean allowEphemeralStorage) {
+            options.allowEphemeralStorage = allowEphemeralStorage;
             return this;
         }
 

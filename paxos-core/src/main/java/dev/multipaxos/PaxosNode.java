@@ -413,9 +413,9 @@ public final class PaxosNode<C, R extends @Nullable Object> implements LocalGrou
          *
          * <p>With an empty data directory, the node joins the running cluster, and replaces any member that had its
          * address. It bootstraps a new cluster only if every listed machine confirms that its own directory is empty
-         * too. If it can neither join nor bootstrap, the node waits in the background, and {@link #start} still
-         * returns. Meanwhile, the node's health reports the problem {@link NodeHealth.Reason#JOINING}, and calls wait
-         * until their deadline.
+         * too, and beyond loopback only {@linkplain #allowBootstrap when an operator asks for it}. If it can neither
+         * join nor bootstrap, the node waits in the background, and {@link #start} still returns. Meanwhile, its health
+         * reports the problem {@link NodeHealth.Reason#JOINING}, and calls wait until their deadline.
          *
          * <p>A waiting node keeps its directory locked, so a restore into that directory is refused until the node
          * stops. If data appears there, for example because a volume is mounted late, the node starts from that data.
@@ -434,14 +434,33 @@ public final class PaxosNode<C, R extends @Nullable Object> implements LocalGrou
         }
 
         /**
-         * Sets whether a node that uses {@link #cluster} may bootstrap a new cluster. The default is true. Pass false
-         * once the cluster exists: if all listed directories are empty after that, the nodes wait instead of starting
-         * a second, empty cluster. The node still joins a running cluster and replaces a lost member.
+         * Sets whether a node with an empty data directory may create a new cluster. By default only a <i>local</i>
+         * node does so by itself: one whose bind address and member addresses are all written as {@code localhost},
+         * {@code 127.x.x.x} or {@code ::1}. Any other node waits for {@code paxos init} or {@link
+         * dev.multipaxos.operator.Operator#init} if it uses {@link #cluster}, and fails to start if it uses {@link
+         * #member}. Joining a running cluster and replacing a lost member never depend on this setting.
+         *
+         * <p>With false, the node creates no cluster, not even for {@code init}. With true, it also creates one when
+         * the volumes of an existing cluster are merely missing. A node that has data and is not local therefore warns
+         * with {@link NodeHealth.Reason#BOOTSTRAP_ALLOWED}.
          *
          * @param allowBootstrap whether a new cluster may be created
          */
         public Builder<C, R> allowBootstrap(boolean allowBootstrap) {
             options.allowBootstrap = allowBootstrap;
+            return this;
+        }
+
+        /**
+         * Sets whether the data directory and the stores may be on a file system that ends with its container or its
+         * machine's power: {@code tmpfs}, {@code ramfs} or {@code overlay}. The default is false. A node that is not
+         * {@linkplain #allowBootstrap local} then fails to start there if its data directory is empty, and otherwise
+         * warns with {@link NodeHealth.Reason#STORAGE_EPHEMERAL}.
+         *
+         * @param allowEphemeralStorage whether the loss of acknowledged commands is acceptable, as in a test
+         */
+        public Builder<C, R> allowEphemeralStorage(boolean allowEphemeralStorage) {
+            options.allowEphemeralStorage = allowEphemeralStorage;
             return this;
         }
 
@@ -470,8 +489,8 @@ public final class PaxosNode<C, R extends @Nullable Object> implements LocalGrou
         }
 
         /**
-         * Makes this node one of the initial members. If the data directory is empty, the node bootstraps the cluster.
-         * Otherwise the directory must belong to the same cluster.
+         * Makes this node one of the initial members. If the data directory is empty, the node bootstraps the cluster,
+         * which beyond loopback needs {@link #allowBootstrap}. Otherwise the directory must belong to the same cluster.
          *
          * <p>At the first start, a member votes only after more than half of the other initial members have recorded
          * the id of its data directory. A cluster of up to three therefore needs all members for its first start, and a

@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Derives the problems of the stores of a node or a host. They are all warnings. A member with a full store must stay
- * ready, because it has to serve the requests that delete data.
+ * Derives the problems of the stores and volumes of a node or a host. They are all warnings. A member with a full store
+ * must stay ready, because it has to serve the requests that delete data.
  */
 final class StoreDiagnosis {
 
@@ -28,7 +28,6 @@ final class StoreDiagnosis {
                     "Make the application end its transactions and close its results sooner. Stopping the client"
                             + " process ends them too, and rolls back its open transactions"));
         }
-        boolean hasKey = !status.security().encryption().currentKey().isEmpty();
         for (StoreStatus store : status.storage().stores()) {
             DiskSpace disk = store.disk();
             if (disk.level() != DiskSpace.Level.PLENTY) {
@@ -39,14 +38,20 @@ final class StoreDiagnosis {
                         "Enlarge the volume or free up space, but delete no file of the store. A replica stops when"
                                 + " its store cannot write"));
             }
-            if (hasKey && !store.declaredEncrypted()) {
-                problems.add(new Problem(
-                        Reason.STORE_UNENCRYPTED,
-                        "the storage keys encrypt only the data directory's journal and snapshots, and not "
-                                + store.name(),
-                        "Keep the store on an encrypted volume, and then declare that with"
-                                + " FileStorage.withEncryptedStores() or storage.encrypted-stores=true"));
-            }
+        }
+        if (!status.ephemeralStorage().isEmpty()) {
+            problems.add(new Problem(
+                    Reason.STORAGE_EPHEMERAL,
+                    String.join(", and ", status.ephemeralStorage())
+                            + ", so it is lost with the container or at a power failure",
+                    "Take a backup. Then move the members to persistent volumes, one at a time"
+                            + " (docs/guide/changing-members.md)"));
+        }
+        if (status.bootstrapAllowed()) {
+            problems.add(new Problem(
+                    Reason.BOOTSTRAP_ALLOWED,
+                    "with allowBootstrap(true), the members create an empty cluster if they start without their volumes",
+                    "The cluster exists, so remove that setting (allow-bootstrap), and restart the members in turn"));
         }
         return problems;
     }

@@ -15,6 +15,7 @@ import dev.multipaxos.operator.remote.AdminClient;
 import dev.multipaxos.operator.remote.ClusterProbe;
 import dev.multipaxos.operator.remote.GroupLister;
 import dev.multipaxos.operator.remote.HostConnections;
+import dev.multipaxos.operator.remote.InitCall;
 import dev.multipaxos.operator.remote.MemberRoutes;
 import dev.multipaxos.operator.remote.PlacementClient;
 import dev.multipaxos.operator.remote.Waits;
@@ -168,6 +169,27 @@ public final class Operator implements AutoCloseable {
      */
     public static int hostOf(int member) {
         return Placement.hostOf(member);
+    }
+
+    /**
+     * Creates a new cluster from nodes or hosts that use {@code cluster(…)} and are waiting with empty directories. All
+     * listed machines must be running, and none may have data or {@code allowBootstrap(false)}. The method retries for
+     * the {@linkplain #withTimeouts response timeout}, and returns only when the cluster exists. It changes nothing in
+     * an existing cluster. The members do not remember the request.
+     *
+     * <p>Call this once, when you know that the cluster is new. A call at every start would create an empty cluster
+     * whenever the volumes are missing.
+     *
+     * @param members the addresses of some listed machines, as {@code host:port}; one is enough
+     * @return true if the cluster is new, and false if it existed already
+     * @throws IOException if the thread is interrupted
+     * @throws PaxosException.Unavailable if the members were not ready in time; nothing was changed, and the message
+     *     gives the reason for each address
+     * @throws PaxosException.OutcomeUnknown if the members were asked to bootstrap, but did not confirm that in time
+     * @throws PaxosException.InvalidConfiguration if there is no address, or one is malformed
+     */
+    public boolean init(List<String> members) throws IOException {
+        return new InitCall(requests.transport(), requests.group(), members).await(requests.timeout());
     }
 
     /**

@@ -239,7 +239,23 @@ public interface DurableStorage extends AutoCloseable {
         return false;
     }
 
+    /**
+     * {@return whether a member may start with a store} The keys of a storage never encrypt a store, so one that has
+     * keys returns false unless its user has made a choice about stores. It is called before {@link #open}.
+     */
+    default boolean acceptsStores() {
+        return storesAreEncrypted() || encryption().currentKey().isEmpty();
+    }
+
     // ---- optional: damage and tuning
+
+    /**
+     * {@return the type of the file system that holds the data, as {@code FileStore.type()} names it} It is called
+     * before {@link #open}, and creates nothing. The default, an empty string, means unknown.
+     */
+    default String fileSystemType() {
+        return "";
+    }
 
     /** Registers the listener for corruption, before {@link #replay} and on the same thread. The default ignores it. */
     default void watch(DamageListener listener) {}

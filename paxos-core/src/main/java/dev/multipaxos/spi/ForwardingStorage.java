@@ -147,6 +147,16 @@ public class ForwardingStorage implements DurableStorage {
     }
 
     @Override
+    public boolean acceptsStores() {
+        return delegate.acceptsStores();
+    }
+
+    @Override
+    public String fileSystemType() {
+        return delegate.fileSystemType();
+    }
+
+    @Override
     public long storeWarnBytes() {
         return delegate.storeWarnBytes();
     }

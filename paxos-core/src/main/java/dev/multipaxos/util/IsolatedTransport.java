@@ -9,6 +9,11 @@ public class IsolatedTransport implements Transport {
     public static final String ADDRESS = "127.0.0.1:1";
 
     @Override
+    public boolean isInProcess() {
+        return true;
+    }
+
+    @Override
     public int start(String bind, int frameBytesMax, Receiver receiver) {
         return 1;
     }

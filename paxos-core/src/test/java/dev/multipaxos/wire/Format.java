@@ -168,6 +168,8 @@ public record Format(String name, Function<Samples, Object> sample, Function<Obj
         all.add(client("client.HostRequest", Samples::hostRequest));
         all.add(client("client.Discover", Samples::discover));
         all.add(client("client.Discovered", Samples::discovered));
+        all.add(client("client.Init", Samples::init));
+        all.add(client("client.InitState", Samples::initState));
         all.add(snapshot("snapshot.Header", Samples::snapshotHeader, SnapshotCodec::readHeader));
         all.add(snapshot("snapshot.Configuration", Samples::snapshotConfiguration, SnapshotCodec::readConfiguration));
         all.add(snapshot("snapshot.Session", Samples::snapshotSession, SnapshotCodec::readSession));

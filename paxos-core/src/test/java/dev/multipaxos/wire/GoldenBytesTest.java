@@ -403,7 +403,14 @@ class GoldenBytesTest {
         all.put("client.Discover with address", new ClientMessage.Discover(false, "a:1"));
         all.put(
                 "client.Discovered empty",
-                new ClientMessage.Discovered(new DiscoveryResponse.Empty("meta", "a:1", 2, "settings", "east", true)));
+                new ClientMessage.Discovered(
+                        new DiscoveryResponse.Empty("meta", "a:1", 2, "settings", "east", true, 0)));
+        all.put(
+                "client.Discovered empty with run",
+                new ClientMessage.Discovered(new DiscoveryResponse.Empty("meta", "a:1", 0, "", "", false, -2)));
+        all.put("client.Init", new ClientMessage.Init(List.of()));
+        all.put("client.Init with runs", new ClientMessage.Init(List.of(1L, -2L)));
+        all.put("client.InitState", new ClientMessage.InitState(List.of(1L, -2L), true, "why"));
         all.put(
                 "client.Discovered initialized",
                 new ClientMessage.Discovered(new DiscoveryResponse.Initialized(

@@ -600,12 +600,25 @@ final class Samples {
         return new ClientMessage.Discover(random.nextBoolean(), text());
     }
 
+    ClientMessage.Init init() {
+        return new ClientMessage.Init(runs());
+    }
+
+    ClientMessage.InitState initState() {
+        return new ClientMessage.InitState(runs(), random.nextBoolean(), text());
+    }
+
+    private List<Long> runs() {
+        return random.longs(random.nextInt(4)).boxed().toList();
+    }
+
     ClientMessage.Discovered discovered() {
         ClientMessage.Description view = new ClientMessage.Description(
                 0, Bytes.utf8("record"), id(), register(), contacts(), idOrZero(), anyLong(), false);
         return new ClientMessage.Discovered(
                 random.nextBoolean()
-                        ? new DiscoveryResponse.Empty(text(), text(), idOrZero(), text(), zone(), random.nextBoolean())
+                        ? new DiscoveryResponse.Empty(
+                                text(), text(), idOrZero(), text(), zone(), random.nextBoolean(), anyLong())
                         : new DiscoveryResponse.Initialized(
                                 text(),
                                 view,

@@ -30,6 +30,7 @@ import dev.multipaxos.storage.snapshot.FileSnapshots;
 import dev.multipaxos.storage.verify.DirectoryCheck;
 import dev.multipaxos.storage.verify.Inspection;
 import dev.multipaxos.storage.verify.Scrubber;
+import dev.multipaxos.util.FileSystemTypes;
 import dev.multipaxos.util.OneLineLog;
 import java.io.Closeable;
 import java.io.IOException;
@@ -153,13 +154,24 @@ public final class FileStorage implements DurableStorage {
 
     /**
      * Declares that the member's stores, such as RocksDB or SQLite databases, are encrypted by other means, usually by
-     * their volume. The keys of this storage never encrypt a store, so a member with a key and a store otherwise warns
-     * with {@code STORE_UNENCRYPTED}. This setting encrypts nothing, and the library cannot verify it.
+     * their volume. The keys of this storage never encrypt a store, so a member with keys and a store fails to start
+     * without this setting or {@link #withClearStores}. This setting encrypts nothing, and the library cannot verify
+     * it.
      *
      * @return an unopened storage with this setting
      */
     public FileStorage withEncryptedStores() {
         return new FileStorage(disk, background, random, options.withEncryptedStores());
+    }
+
+    /**
+     * Accepts that the member's stores hold their data in clear text, although this storage has keys. See {@link
+     * #withEncryptedStores}.
+     *
+     * @return an unopened storage with this setting
+     */
+    public FileStorage withClearStores() {
+        return new FileStorage(disk, background, random, options.withClearStores());
     }
 
     /**
@@ -564,6 +576,16 @@ public final class FileStorage implements DurableStorage {
     @Override
     public boolean storesAreEncrypted() {
         return options.encryptedStores();
+    }
+
+    @Override
+    public boolean acceptsStores() {
+        return options.keys() == null || options.encryptedStores() || options.clearStores();
+    }
+
+    @Override
+    public String fileSystemType() {
+        return disk instanceof FileSystemDisk ? FileSystemTypes.of(Path.of(disk.describe(""))) : "";
     }
 
     @Override

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param keys the encryption keys; null disables encryption
  * @param encryptionRequired whether files without encryption are refused
  * @param encryptedStores whether the state machines' own stores are declared to be encrypted by other means
+ * @param clearStores whether stores in clear text are accepted although there are keys
  */
 record Options(
         int segmentBytes,
@@ -25,9 +26,10 @@ record Options(
         Scrubber.Schedule scrubbing,
         @Nullable StorageKeys keys,
         boolean encryptionRequired,
-        boolean encryptedStores) {
+        boolean encryptedStores,
+        boolean clearStores) {
     static final Options DEFAULT =
-            new Options(FileStorage.SEGMENT_BYTES_DEFAULT, 0, 0, Scrubber.Schedule.DAILY, null, false, false);
+            new Options(FileStorage.SEGMENT_BYTES_DEFAULT, 0, 0, Scrubber.Schedule.DAILY, null, false, false, false);
 
     Options withSegmentBytes(int bytes) {
         if (bytes < FileStorage.SEGMENT_BYTES_MIN
@@ -37,7 +39,8 @@ record Options(
                     + SegmentHeader.COPY_BYTES + " from " + FileStorage.SEGMENT_BYTES_MIN + " to "
                     + FileStorage.SEGMENT_BYTES_MAX);
         }
-        return new Options(bytes, warnBytes, stopBytes, scrubbing, keys, encryptionRequired, encryptedStores);
+        return new Options(
+                bytes, warnBytes, stopBytes, scrubbing, keys, encryptionRequired, encryptedStores, clearStores);
     }
 
     Options withSpace(long warn, long stop) {
@@ -45,7 +48,7 @@ record Options(
             throw new IllegalArgumentException(
                     "stopBytes " + stop + " must be positive and warnBytes " + warn + " must be above it");
         }
-        return new Options(segmentBytes, warn, stop, scrubbing, keys, encryptionRequired, encryptedStores);
+        return new Options(segmentBytes, warn, stop, scrubbing, keys, encryptionRequired, encryptedStores, clearStores);
     }
 
     Options withScrub(long bytesPerSecond, Duration interval) {
@@ -57,11 +60,20 @@ record Options(
     }
 
     Options withScrubbing(Scrubber.Schedule schedule) {
-        return new Options(segmentBytes, warnBytes, stopBytes, schedule, keys, encryptionRequired, encryptedStores);
+        return new Options(
+                segmentBytes, warnBytes, stopBytes, schedule, keys, encryptionRequired, encryptedStores, clearStores);
     }
 
     Options withKeys(StorageKeys source) {
-        return new Options(segmentBytes, warnBytes, stopBytes, scrubbing, source, encryptionRequired, encryptedStores);
+        return new Options(
+                segmentBytes,
+                warnBytes,
+                stopBytes,
+                scrubbing,
+                source,
+                encryptionRequired,
+                encryptedStores,
+                clearStores);
     }
 
     Options withEncryptionRequired() {
@@ -70,10 +82,15 @@ record Options(
                     "encryption is required, but the storage has no keys: create the storage with"
                             + " FileStorage.at(directory, keys)");
         }
-        return new Options(segmentBytes, warnBytes, stopBytes, scrubbing, keys, true, encryptedStores);
+        return new Options(segmentBytes, warnBytes, stopBytes, scrubbing, keys, true, encryptedStores, clearStores);
     }
 
     Options withEncryptedStores() {
-        return new Options(segmentBytes, warnBytes, stopBytes, scrubbing, keys, encryptionRequired, true);
+        return new Options(segmentBytes, warnBytes, stopBytes, scrubbing, keys, encryptionRequired, true, clearStores);
+    }
+
+    Options withClearStores() {
+        return new Options(
+                segmentBytes, warnBytes, stopBytes, scrubbing, keys, encryptionRequired, encryptedStores, true);
     }
 }

@@ -10,6 +10,7 @@ import picocli.CommandLine.Command;
         synopsisSubcommandLabel = "COMMAND",
         versionProvider = Program.Version.class,
         subcommands = {
+            InitCommand.class,
             StatusCommand.class,
             SafeToStopCommand.class,
             MembersCommand.class,

@@ -1,16 +1,21 @@
 package dev.multipaxos.tools;
 
+import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.NodeListener;
+import dev.multipaxos.NodeStatus;
 import dev.multipaxos.sql.SqlDatabase;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.Tls;
+import dev.multipaxos.util.AddressParts;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -26,7 +31,12 @@ import picocli.CommandLine.Spec;
         name = "serve",
         sortOptions = false,
         description = "Runs one member until the process is stopped. By default, the cluster has only this member.",
-        footer = {"", "Example: paxos sql serve /var/lib/sql --node 1 --members 1=db1:7001,2=db2:7001,3=db3:7001"})
+        footer = {
+            "",
+            "Beyond loopback, a new cluster waits for 'paxos init'.",
+            "",
+            "Example: paxos sql serve /var/lib/sql --node 1 --members 1=db1:7001,2=db2:7001,3=db3:7001"
+        })
 @SuppressWarnings("NullAway.Init") // picocli sets the fields.
 final class SqlServeCommand implements Callable<Integer> {
     @Parameters(paramLabel = "DIRECTORY", description = "The member's data directory.")
@@ -59,6 +69,11 @@ final class SqlServeCommand implements Callable<Integer> {
             description = "For TLS: patterns for the clients' DNS names or SPIFFE ids.")
     private String[] clientNames = {};
 
+    @Option(
+            names = "--allow-ephemeral-storage",
+            description = "Beyond loopback, accept a directory on tmpfs, ramfs or overlay.")
+    private boolean allowEphemeralStorage;
+
     @ParentCommand
     private SqlCommand sql;
 
@@ -84,22 +99,53 @@ final class SqlServeCommand implements Callable<Integer> {
                 failures.add(cause);
             }
         };
-        try (SqlDatabase database = SqlDatabase.builder(directory)
-                .member(id, membership)
+        try (SqlDatabase database = builder(id, membership)
                 .node(settings -> settings.transport(tls == null ? NettyTransport.tcp() : NettyTransport.tls(tls)))
-                .node(settings -> settings.listener(listener))
+                .node(settings -> settings.listener(listener).allowEphemeralStorage(allowEphemeralStorage))
                 .start()) {
             Runtime.getRuntime().addShutdownHook(new Thread(database::close, "sql-shutdown"));
+            // Only an operator ends the wait for a new cluster, so the import must not time out meanwhile.
+            String reported = "";
+            for (NodeStatus status = database.node().status();
+                    status.node() == 0;
+                    status = database.node().status()) {
+                String reason = status.membership().joining();
+                if (!reason.equals(reported) && !reason.isEmpty()) {
+                    out.println(Output.visible("waiting: " + reason));
+                    reported = reason;
+                }
+                failIfStopped(id, failures.poll(1, TimeUnit.SECONDS));
+            }
             if (imported != null && database.importDatabase(imported)) {
                 out.println("imported " + imported);
             }
             out.println("member " + id + " of " + String.join(",", members) + " is running; press Ctrl-C to stop it");
-            Throwable cause = failures.take();
-            throw new IOException("member " + id + " has stopped: " + cause.getMessage(), cause);
+            failIfStopped(id, failures.take());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
         return 0;
+    }
+
+    /** Members with fixed ids cannot wait for {@code init}, so only loopback addresses get them. */
+    private SqlDatabase.Builder builder(int id, Membership membership) {
+        SqlDatabase.Builder builder = SqlDatabase.builder(directory);
+        List<String> addresses =
+                membership.members().stream().map(Member::address).toList();
+        if (addresses.stream().allMatch(AddressParts::isLoopback)) {
+            return builder.member(id, membership);
+        }
+        Member self = membership.members().stream()
+                .filter(member -> member.id() == id)
+                .findFirst()
+                .orElseThrow(() -> new ParameterException(spec.commandLine(), "--members does not list --node " + id));
+        return builder.cluster("sql", addresses, self.address());
+    }
+
+    private static void failIfStopped(int id, @Nullable Throwable cause) throws IOException {
+        if (cause != null) {
+            throw new IOException("member " + id + " has stopped: " + cause.getMessage(), cause);
+        }
     }
 
     private @Nullable Tls tls() {

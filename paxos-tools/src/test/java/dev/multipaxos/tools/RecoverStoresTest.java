@@ -361,7 +361,9 @@ class RecoverStoresTest {
     void an_encrypted_survivor_whose_store_was_moved_is_recovered_with_the_option_that_the_error_names()
             throws IOException {
         Path keys = Files.writeString(directory.resolve("keys"), "2026 " + "ab".repeat(32) + "\n");
-        long count = runNode(FileStorage.at(data(1), StorageKeys.file(keys)).withSegmentBytes(1 << 20));
+        long count = runNode(FileStorage.at(data(1), StorageKeys.file(keys))
+                .withClearStores()
+                .withSegmentBytes(1 << 20));
         Path moved = Files.move(store(1), directory.resolve("moved"));
 
         assertThat(recover(2, list(2), data(1), "--keys", keys).err())
@@ -371,7 +373,7 @@ class RecoverStoresTest {
         assertThat(report.err()).contains("no store was found in " + store(1));
         succeeds(recover(2, list(2), data(1), "--keys", keys, "--store", moved, "--without-sessions"));
 
-        try (var node = node(2, FileStorage.at(data(2), StorageKeys.file(keys)))
+        try (var node = node(2, FileStorage.at(data(2), StorageKeys.file(keys)).withClearStores())
                 .member(2, members(2))
                 .start()) {
             assertThat(node.propose("").join()).isEqualTo(count + 1);

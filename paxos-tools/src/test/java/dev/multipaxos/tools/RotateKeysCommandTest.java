@@ -32,6 +32,7 @@ class RotateKeysCommandTest {
     private <C, R> PaxosNode<C, R> start(PaxosNode.Builder<C, R> builder, int id, List<String> addresses) {
         return builder.member(id, Membership.of("1=" + addresses.get(0), "2=" + addresses.get(1)))
                 .storage(FileStorage.at(files.resolve("node-" + id), StorageKeys.file(files.resolve("keys")))
+                        .withClearStores()
                         .withSegmentBytes(64 << 10))
                 .transport(NettyTransport.tcp())
                 .start();
@@ -58,7 +59,7 @@ class RotateKeysCommandTest {
             assertThat(paxos("rotate-keys", "1", "--at", at, "--timeout", "60").out())
                     .contains("the store in " + files.resolve("store") + " is not encrypted");
             assertThat(paxos("status", "--at", at, "--timeout", "60").out())
-                    .contains("STORE_UNENCRYPTED", files.resolve("store").toString())
+                    .contains(files.resolve("store").toString())
                     .doesNotContain("all files");
             assertThat(witness.status().storage().stores()).isEmpty();
         }

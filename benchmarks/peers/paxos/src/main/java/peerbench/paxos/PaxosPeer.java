@@ -89,6 +89,8 @@ public final class PaxosPeer implements Peer {
         PaxosNode<Bytes, Long> node = PaxosNode.builder(counter, commands(env), Codec.int64())
                 .cluster("bench", addresses, addresses.get(id))
                 .bind(env.listenHost() + ":" + env.port(id, 0))
+                .allowBootstrap(true) // Each run creates a cluster, and discards it.
+                .allowEphemeralStorage(true)
                 .storage(FileStorage.at(env.data(id)))
                 .transport(transport(id, env))
                 .forceOnLoop(env.flag("loop", false))

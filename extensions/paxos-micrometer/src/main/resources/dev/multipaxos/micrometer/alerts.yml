@@ -75,14 +75,6 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: the volume of a store of member {{ $labels.member }} is below its warning threshold (FileStorage.withSpaceWatermarks); paxos status names the directory"
 
-      - alert: PaxosStoreUnencrypted
-        expr: paxos_problem{reason="store_unencrypted"} == 1
-        for: 1h
-        labels:
-          severity: warning
-        annotations:
-          summary: "{{ $labels.job }}: the keys of member {{ $labels.member }} do not encrypt its store; use an encrypted volume and FileStorage.withEncryptedStores"
-
       - alert: PaxosMemberUnreachable
         expr: paxos_peer_connected == 0
         for: 2m

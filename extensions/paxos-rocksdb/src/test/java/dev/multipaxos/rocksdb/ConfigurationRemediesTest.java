@@ -185,10 +185,11 @@ class ConfigurationRemediesTest extends RemedyTestBase {
         Machine first = cluster.machine(1);
         Path keys = Files.writeString(cluster.path("keys"), key("a", 1));
         cluster.start(2, 3);
-        first.storage = data -> FileStorage.at(data, StorageKeys.file(keys)).withEncryptionRequired();
+        first.storage = data ->
+                FileStorage.at(data, StorageKeys.file(keys)).withClearStores().withEncryptionRequired();
         assertThat(cluster.failedStart(1)).contains("start it without that setting and finish the key rotation");
 
-        first.storage = data -> FileStorage.at(data, StorageKeys.file(keys));
+        first.storage = data -> FileStorage.at(data, StorageKeys.file(keys)).withClearStores();
         cluster.start(1);
         eventually(() -> assertThat(first.health().toString()).contains("finishKeyRotation()"));
         (kind == HOST ? first.host().finishKeyRotation(LONG) : first.node().finishKeyRotation(LONG)).join();
@@ -196,7 +197,8 @@ class ConfigurationRemediesTest extends RemedyTestBase {
 
         first.storage = FileStorage::at;
         assertThat(cluster.failedStart(1)).contains("Open it with FileStorage.at(directory, keys)");
-        first.storage = data -> FileStorage.at(data, StorageKeys.file(keys)).withEncryptionRequired();
+        first.storage = data ->
+                FileStorage.at(data, StorageKeys.file(keys)).withClearStores().withEncryptionRequired();
         Files.writeString(keys, key("b", 2));
         assertThat(cluster.failedStart(1)).contains("key 'a'", "Add that key");
         Files.writeString(keys, key("a", 2));

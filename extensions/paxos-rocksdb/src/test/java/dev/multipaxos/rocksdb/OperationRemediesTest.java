@@ -55,7 +55,7 @@ class OperationRemediesTest extends RemedyTestBase {
         cluster.start(1, 2, 3);
         cluster.assertWhole(1, 2, 3); // These commands follow the last snapshot, in a segment without encryption.
         cluster.stopAll();
-        first.storage = data -> FileStorage.at(data, StorageKeys.file(keys));
+        first.storage = data -> FileStorage.at(data, StorageKeys.file(keys)).withClearStores();
         try (PaxosNode<Void, Void> witness = PaxosNode.witness()
                 .join(new Member(1, first.address), cluster.machine(2).address)
                 .storage(first.newStorage())
@@ -71,7 +71,8 @@ class OperationRemediesTest extends RemedyTestBase {
             assertThat(witness.finishKeyRotation(LONG).join().isRotationFinished())
                     .isTrue();
         }
-        first.storage = data -> FileStorage.at(data, StorageKeys.file(keys)).withEncryptionRequired();
+        first.storage = data ->
+                FileStorage.at(data, StorageKeys.file(keys)).withClearStores().withEncryptionRequired();
         cluster.start(1);
         cluster.assertWhole(1, 2, 3);
     }

@@ -1,6 +1,7 @@
 package dev.multipaxos.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Codec;
 import dev.multipaxos.GroupType;
@@ -36,6 +37,10 @@ class StoreHealthTest {
             Membership.of("1=" + Ports.freeAddresses(1).get(0));
 
     private FileStorage storage() throws IOException {
+        return undeclared().withClearStores();
+    }
+
+    private FileStorage undeclared() throws IOException {
         Path keys = Files.writeString(directory.resolve("keys"), "k1 " + "1".repeat(64) + "\n");
         return FileStorage.at(directory.resolve("log"), StorageKeys.file(keys))
                 .withEncryptionRequired()
@@ -61,15 +66,17 @@ class StoreHealthTest {
                 .filteredOn(problem ->
                         problem.what().contains(directory.resolve("store").toString()))
                 .extracting(NodeHealth.Problem::reason)
-                .containsExactly(Reason.STORE_DISK_LOW, Reason.STORE_UNENCRYPTED);
+                .containsExactly(Reason.STORE_DISK_LOW);
     }
 
     @Test
-    void a_node_warns_about_its_store_until_the_operator_declares_it_encrypted() throws IOException {
+    void a_node_with_keys_needs_a_choice_about_its_store_and_reports_its_space() throws IOException {
+        assertThatThrownBy(() -> node(undeclared()).close()).hasMessageContaining("withEncryptedStores()");
         try (PaxosNode<String, Long> node = node(storage())) {
             assertReadyWithWarnings(() -> node.status().health());
         }
-        try (PaxosNode<String, Long> node = node(storage().withEncryptedStores().withSpaceWatermarks(2, 1))) {
+        try (PaxosNode<String, Long> node =
+                node(undeclared().withEncryptedStores().withSpaceWatermarks(2, 1))) {
             node.propose("ann", Cluster.LONG).join();
             Cluster.await(() -> node.status().storage().stores().get(0).disk().usableBytes() < Long.MAX_VALUE);
             Cluster.await(() -> node.status().health().problems().isEmpty());

@@ -93,7 +93,7 @@ public final class PaxosSettings {
     public PaxosHost.Builder configure(PaxosHost.Builder builder) {
         values.forbid("a host", "priority");
         identify(builder::cluster, builder::zone, builder::member, builder::join);
-        guard(builder::allowBootstrap, builder::requireMarker);
+        guard(builder::allowBootstrap, builder::allowEphemeralStorage, builder::requireMarker);
         values.get("groups-max", Parsers::number).ifPresent(builder::groupsMax);
         values.get("bind").ifPresent(builder::bind);
         values.get("version", Parsers::number).ifPresent(builder::version);
@@ -108,6 +108,7 @@ public final class PaxosSettings {
                 "storage.keys",
                 "storage.encryption-required",
                 "storage.encrypted-stores",
+                "storage.clear-stores",
                 "storage.segment-bytes");
         configureNode(builder);
     }
@@ -115,7 +116,7 @@ public final class PaxosSettings {
     private <C, R extends @Nullable Object> PaxosNode.Builder<C, R> configureNode(PaxosNode.Builder<C, R> builder) {
         values.forbid("a node", "groups-max");
         identify(builder::cluster, builder::zone, builder::member, builder::join);
-        guard(builder::allowBootstrap, builder::requireMarker);
+        guard(builder::allowBootstrap, builder::allowEphemeralStorage, builder::requireMarker);
         values.get("priority", Parsers::number).ifPresent(builder::priority);
         values.get("bind").ifPresent(builder::bind);
         values.get("version", Parsers::number).ifPresent(builder::version);
@@ -123,8 +124,10 @@ public final class PaxosSettings {
         return builder.transport(transport());
     }
 
-    private void guard(Consumer<Boolean> allowBootstrap, Consumer<Path> requireMarker) {
+    private void guard(
+            Consumer<Boolean> allowBootstrap, Consumer<Boolean> allowEphemeralStorage, Consumer<Path> requireMarker) {
         values.get("allow-bootstrap", Parsers::flag).ifPresent(allowBootstrap);
+        values.get("allow-ephemeral-storage", Parsers::flag).ifPresent(allowEphemeralStorage);
         if (values.has("require-marker")) {
             requireMarker.accept(values.path("require-marker", directory()));
         }
@@ -189,6 +192,8 @@ public final class PaxosSettings {
     private FileStorage storage() {
         boolean hasEncryptedStores =
                 values.get("storage.encrypted-stores", Parsers::flag).orElse(false);
+        boolean hasClearStores =
+                values.get("storage.clear-stores", Parsers::flag).orElse(false);
         boolean required =
                 values.get("storage.encryption-required", Parsers::flag).orElse(false);
         FileStorage storage = required || values.has("storage.keys")
@@ -197,7 +202,8 @@ public final class PaxosSettings {
         FileStorage sized = values.get("storage.segment-bytes", text -> storage.withSegmentBytes(Parsers.intSize(text)))
                 .orElse(storage);
         FileStorage declared = hasEncryptedStores ? sized.withEncryptedStores() : sized;
-        return required ? declared.withEncryptionRequired() : declared;
+        FileStorage accepting = hasClearStores ? declared.withClearStores() : declared;
+        return required ? accepting.withEncryptionRequired() : accepting;
     }
 
     private NettyTransport transport() {

@@ -142,6 +142,8 @@ class PaxosSettingsTest {
         assertRejected("multipaxos.tls.key", " ", "is empty");
         assertRejected("multipaxos.storage.encryption-required", "yes", "true or false");
         assertRejected("multipaxos.storage.encrypted-stores", "yes", "true or false");
+        assertRejected("multipaxos.storage.clear-stores", "yes", "true or false");
+        assertRejected("multipaxos.allow-ephemeral-storage", "yes", "true or false");
         assertRejected("multipaxos.cluster", "orders", "multipaxos.id cannot be used with multipaxos.cluster");
         assertRejected("multipaxos.addresses", "127.0.0.1:7001", "multipaxos.addresses cannot be used");
         assertRejected("multipaxos.tls.members", "a.test", "multipaxos.tls.certificates must be set");

@@ -125,7 +125,8 @@ class DeferredSlotsTest {
         return SqlDatabase.builder(directory.resolve("node"))
                 .member(1, Membership.of("1=local:1"))
                 .idleLockTimeout(Duration.ofMinutes(5))
-                .node(node -> node.storage(FileStorage.at(directory.resolve("node/log"), keys))
+                .node(node -> node.storage(FileStorage.at(directory.resolve("node/log"), keys)
+                                .withClearStores())
                         .transport(new LocalNetwork(1).transport(1)))
                 .start();
     }

@@ -53,10 +53,8 @@ class GuideTest {
         String address = "127.0.0.1:" + port;
         List<String> addresses = List.of(address);
         String ownAddress = address;
-        boolean firstStart = true;
         SqlDatabase database = SqlDatabase.builder(directory)
                 .cluster("bank", addresses, ownAddress)
-                .node(node -> node.allowBootstrap(firstStart))
                 .start();
         try (database) {
             database.migrate(

@@ -85,6 +85,11 @@ final class LocalTransport implements Transport {
     }
 
     @Override
+    public boolean isInProcess() {
+        return true;
+    }
+
+    @Override
     public int start(String bind, int frameBytesMax, Receiver target) throws IOException {
         if (network.find(node) != null) {
             throw new IOException("node " + node + " is already running in this network");

@@ -137,14 +137,10 @@ public final class ClientService implements Deadlines.Task {
                 case ClientMessage.ChangeMembers change
                 when membershipHandler != null ->
                     onChange(client, change.changeRequest(), frame.length(), leading, leader);
-                case ClientMessage.Discover request
-                when discovery != null -> {
-                    client.operates = true;
-                    CompletableFuture<?> unused = discovery
-                            .apply(caller, request)
-                            .thenAccept(response ->
-                                    ClientOutcomes.reply(mailbox, connection, new ClientMessage.Discovered(response)));
-                }
+                case ClientMessage.Discover request when discovery != null -> onDiscover(client, request);
+                case ClientMessage.Init _
+                when discovery != null -> // The cluster exists, so the sender only learns its state.
+                    asOperator(client, 1, () -> onDiscover(client, new ClientMessage.Discover(false, "")));
                 case ClientMessage.AdminRequest adminRequest
                 when operators != null -> onAdminRequest(client, adminRequest, operators);
                 default -> throw new WireException("a client sent a message that only members may send", null);
@@ -157,26 +153,43 @@ public final class ClientService implements Deadlines.Task {
         }
     }
 
+    private void onDiscover(Client client, ClientMessage.Discover request) {
+        client.operates = true;
+        CompletableFuture<?> unused = Objects.requireNonNull(discovery)
+                .apply(client.caller, request)
+                .thenAccept(
+                        response -> ClientOutcomes.reply(mailbox, client.id, new ClientMessage.Discovered(response)));
+    }
+
     private void onAdminRequest(Client client, ClientMessage.AdminRequest request, AdminHandler by) {
         client.operates = true;
         Consumer<ClientMessage.AdminResponse> reply = response -> ClientOutcomes.reply(mailbox, client.id, response);
         // Members ask each other for their status to find out whether one of them can be stopped.
         boolean isBetweenMembers = request.isForStatus() && Permission.isMember(client.caller);
-        if (isBetweenMembers || client.caller.equals(Caller.ANYBODY)) {
+        if (isBetweenMembers) {
             by.handle(request, reply);
+        } else {
+            asOperator(client, request.id(), () -> by.handle(request, reply));
+        }
+    }
+
+    /** Serves a request if the client may operate this member, and otherwise refuses it. */
+    private void asOperator(Client client, long requestId, Runnable serve) {
+        if (client.caller.equals(Caller.ANYBODY)) {
+            serve.run();
         } else if (requestBudget.enterReserved(0)) {
             check.authorize(() -> Permission.refusal(client.caller, Action.OPERATE), (refusal, leads, known) -> {
                 requestBudget.leave(1, 0);
                 if (refusal == null) {
-                    by.handle(request, reply);
+                    serve.run();
                 } else {
-                    outbox.sendToClient(client.id, refusal.toResponse(request.id()));
+                    outbox.sendToClient(client.id, refusal.toResponse(requestId));
                 }
             });
         } else {
             outbox.sendToClient(
                     client.id,
-                    new ClientMessage.AdminResponse(request.id(), Status.OVERLOADED, "too many calls are pending"));
+                    new ClientMessage.AdminResponse(requestId, Status.OVERLOADED, "too many calls are pending"));
         }
     }
 

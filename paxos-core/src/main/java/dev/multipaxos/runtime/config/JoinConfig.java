@@ -14,7 +14,6 @@ import java.util.List;
  * @param seeds the addresses of the nodes from which this node learns about the cluster, {@code host:port}
  * @param zone this node's zone; empty if none is configured
  * @param cluster the name of the cluster if the node bootstraps or joins automatically; otherwise empty
- * @param allowsBootstrap whether a node that starts automatically may create a new cluster
  */
 public record JoinConfig(
         String address,
@@ -22,8 +21,7 @@ public record JoinConfig(
         List<Contact> contacts,
         List<String> seeds,
         String zone,
-        String cluster,
-        boolean allowsBootstrap) {
+        String cluster) {
     /** Copies the lists. */
     public JoinConfig {
         contacts = List.copyOf(contacts);
@@ -32,7 +30,7 @@ public record JoinConfig(
 
     /** Creates the settings of a node that is added by an explicit membership change. */
     public JoinConfig(String address, Bytes bootstrapRecord, List<Contact> contacts, List<String> seeds, String zone) {
-        this(address, bootstrapRecord, contacts, seeds, zone, "", false);
+        this(address, bootstrapRecord, contacts, seeds, zone, "");
     }
 
     /** Creates settings without a zone. */
@@ -47,16 +45,11 @@ public record JoinConfig(
 
     /** {@return a copy for a node that has found its cluster} */
     public JoinConfig found(Bytes record, List<Contact> reported) {
-        return new JoinConfig(address, record, reported, seeds, zone, cluster, allowsBootstrap);
+        return new JoinConfig(address, record, reported, seeds, zone, cluster);
     }
 
     /** {@return a copy with another zone} */
     public JoinConfig inZone(String other) {
-        return new JoinConfig(address, bootstrapRecord, contacts, seeds, other, cluster, allowsBootstrap);
-    }
-
-    /** {@return a copy that never creates a new cluster} */
-    public JoinConfig withoutBootstrap() {
-        return new JoinConfig(address, bootstrapRecord, contacts, seeds, zone, cluster, false);
+        return new JoinConfig(address, bootstrapRecord, contacts, seeds, other, cluster);
     }
 }

@@ -47,9 +47,13 @@ public final class MemberOptions implements Cloneable {
     public int version;
     public boolean forgetRefusal;
 
-    // Only start() reads these. It merges the first two into joinConfig.
+    /** Null if it was not specified, so that only a local member bootstraps by itself. */
+    public @Nullable Boolean allowBootstrap;
+
+    public boolean allowEphemeralStorage;
+
+    // Only start() reads these. It merges the first into joinConfig.
     public String zone = "";
-    public boolean allowBootstrap = true;
     public @Nullable Path requireMarker;
 
     // Only the builder of a node sets these.

@@ -45,6 +45,7 @@ import dev.multipaxos.runtime.peer.PeerGate;
 import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.runtime.peer.VoteReports.Electorate;
 import dev.multipaxos.runtime.snapshot.Repair;
+import dev.multipaxos.runtime.startup.StartCheck;
 import dev.multipaxos.runtime.store.QueryRunner;
 import dev.multipaxos.runtime.store.StoreFileCheck;
 import dev.multipaxos.runtime.store.ViewQuery;
@@ -555,6 +556,11 @@ public final class GroupRuntime<C, R> {
     /** Adds to what the storage and the transport cannot do, for the health. Calls must not overlap. */
     public void addPortGaps(List<String> gaps) {
         statusCollector.addPortGaps(gaps);
+    }
+
+    /** Reports the warnings of the start in the status from now on. */
+    public void warnOf(StartCheck.Warnings warnings) {
+        statusCollector.warnOf(warnings);
     }
 
     /** {@return the node's current status} */

@@ -18,6 +18,7 @@ import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.NodeIdentity;
 import dev.multipaxos.runtime.snapshot.Snapshots;
+import dev.multipaxos.runtime.startup.StartCheck;
 import dev.multipaxos.runtime.store.StoreFileCheck;
 import dev.multipaxos.runtime.store.StoreMonitor;
 import dev.multipaxos.work.WorkProblems;
@@ -40,6 +41,7 @@ final class StatusCollector {
     private final TimeSource time;
     private final @Nullable StoreMonitor stores; // null for a hosted group, because its host monitors all stores
     private volatile List<String> portGaps = List.of(); // stays empty for a hosted group; the catalog has the host's
+    private volatile StartCheck.Warnings warnings = StartCheck.Warnings.NONE; // likewise
 
     StatusCollector(GroupRuntime<?, ?> member, GroupConfig<?, ?> settings, Environment environment, TimeSource time) {
         this.member = member;
@@ -59,6 +61,10 @@ final class StatusCollector {
         portGaps = List.copyOf(all);
     }
 
+    void warnOf(StartCheck.Warnings found) {
+        warnings = found;
+    }
+
     NodeStatus collect() {
         Leadership.View view = assembly.leadership().view();
         StopReason why = member.stopReason();
@@ -70,7 +76,10 @@ final class StatusCollector {
         boolean runsAsNode = why == null && !environment.isHosted();
         SlowdownDetector.View slow = runsAsNode ? assembly.slowdowns().view() : SlowdownDetector.View.NONE;
         boolean lags = why == null && executed < view.knownUpTo();
-        NodeStatusBuilder status = NodeStatus.builder().portGaps(portGaps);
+        NodeStatusBuilder status = NodeStatus.builder()
+                .portGaps(portGaps)
+                .bootstrapAllowed(warnings.bootstrapAllowed())
+                .ephemeralStorage(warnings.ephemeralStorage());
         if (stores != null && settings.stateMachine() instanceof StoreReporter reporter) {
             stores.addTo(status, List.of(List.of(reporter)));
         }

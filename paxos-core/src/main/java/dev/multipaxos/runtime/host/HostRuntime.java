@@ -45,6 +45,7 @@ import dev.multipaxos.runtime.node.TransportThreadLoop;
 import dev.multipaxos.runtime.snapshot.Throttle;
 import dev.multipaxos.runtime.startup.ClusterDiscovery;
 import dev.multipaxos.runtime.startup.Launcher;
+import dev.multipaxos.runtime.startup.StartCheck;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.util.FileErrors;
@@ -99,7 +100,18 @@ public final class HostRuntime {
         }
         return Launcher.start(
                 new ClusterDiscovery.Settings("host", settings.options(), settings.isWitness(), false),
+                check(settings),
                 new Launcher.Steps<>(found -> start(settings.with(found)), settings.listener()::stopped, () -> {}));
+    }
+
+    private static StartCheck check(HostSettings settings) {
+        List<StartCheck.Store> stores = new ArrayList<>();
+        if (!settings.isWitness()) {
+            for (GroupType<?, ?, ?> type : settings.types()) {
+                stores.addAll(StartCheck.Store.of("the type \"" + type.name() + "\"", type.factory(), type.isStored()));
+            }
+        }
+        return new StartCheck(settings.options(), stores);
     }
 
     /**
@@ -132,13 +144,15 @@ public final class HostRuntime {
      *     released
      */
     public static HostRuntime open(HostSettings settings, TimeSource time) throws IOException {
+        StartCheck check = check(settings);
+        check.beforeOpen();
         Mailbox<HostLoop> mailbox = new Mailbox<>(settings.options().limits.arrivingBytes());
         HostTransport transport = new HostTransport(settings.options().transport(), mailbox);
         HostAssembly parts = null;
         try {
             parts = assemble(settings, time, mailbox, transport);
             HostRuntime host = new HostRuntime(parts);
-            NodeStart.listen(parts.catalogRuntime());
+            NodeStart.listen(parts.catalogRuntime(), check);
             LOG.info("host {} has {} groups", parts.self(), host.groups().size());
             return host;
         } catch (IOException | RuntimeException | Error e) {

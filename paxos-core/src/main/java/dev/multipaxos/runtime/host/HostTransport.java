@@ -139,7 +139,9 @@ final class HostTransport extends ForwardingTransport {
             int bytes = frame.length() + FRAME_OVERHEAD_BYTES;
             try {
                 ClientMessage message = ClientCodec.decode(frame);
-                if (message instanceof ClientMessage.Describe || message instanceof ClientMessage.Discover) {
+                if (message instanceof ClientMessage.Describe
+                        || message instanceof ClientMessage.Discover
+                        || message instanceof ClientMessage.Init) {
                     catalog.onClient(connection, caller, frame);
                     catalog.onBurstEnd();
                 } else if (!mailbox.addRequest(loop -> loop.clients().onMessage(connection, caller, message), bytes)) {

@@ -50,8 +50,9 @@ public final class HealthLog {
     private static final Set<NodeHealth.Reason> STORE_WARNINGS = Set.of(
             NodeHealth.Reason.STORE_FULL,
             NodeHealth.Reason.STORE_DISK_LOW,
-            NodeHealth.Reason.STORE_UNENCRYPTED,
-            NodeHealth.Reason.STORE_BLOCKED);
+            NodeHealth.Reason.STORE_BLOCKED,
+            NodeHealth.Reason.STORAGE_EPHEMERAL,
+            NodeHealth.Reason.BOOTSTRAP_ALLOWED);
 
     private final String subject;
     private final String healthyState;

@@ -96,6 +96,11 @@ final class StatusFields {
         return text(name, value).equals("true");
     }
 
+    /** A field that has no line if its value is false. */
+    boolean optionalFlag(String name, boolean value) {
+        return optional(name, value ? "true" : "").equals("true");
+    }
+
     /** A field that must not be missing. */
     <E extends Enum<E>> E constant(String name, E value) {
         return Enum.valueOf(value.getDeclaringClass(), text(name, value.name()));

@@ -132,6 +132,8 @@ public final class StatusText {
         NodeStatus.Members members = status.membership();
         return NodeStatus.builder()
                 .portGaps(fields.texts("portGap", status.portGaps()))
+                .bootstrapAllowed(fields.optionalFlag("bootstrapAllowed", status.bootstrapAllowed()))
+                .ephemeralStorage(fields.texts("ephemeralStorage", status.ephemeralStorage()))
                 .role(fields.constant("role", status.role()))
                 .node(fields.integer("node", status.node()))
                 .group(fields.integer("group", status.group()))

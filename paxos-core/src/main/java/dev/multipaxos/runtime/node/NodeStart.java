@@ -1,6 +1,5 @@
 package dev.multipaxos.runtime.node;
 
-import dev.multipaxos.util.AddressParts;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.ManagedStateMachine;
 import dev.multipaxos.Member;
@@ -18,7 +17,9 @@ import dev.multipaxos.runtime.startup.ClusterJoin;
 import dev.multipaxos.runtime.startup.EarlyTransport;
 import dev.multipaxos.runtime.startup.Launcher;
 import dev.multipaxos.runtime.startup.MemberStart;
+import dev.multipaxos.runtime.startup.StartCheck;
 import dev.multipaxos.runtime.store.Resources;
+import dev.multipaxos.util.AddressParts;
 import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.stored.ProtocolBuffers;
@@ -48,11 +49,19 @@ public final class NodeStart {
                         settings.options(),
                         settings.stateMachine() instanceof Stateless,
                         settings.stateMachine() instanceof DurableStateMachine),
+                check(settings),
                 new Launcher.Steps<>(found -> start(settings.with(found)), settings.listener()::stopped, () -> {
                     if (settings.stateMachine() instanceof ManagedStateMachine<C, R> managed) {
                         Resources.close(managed, "the state machine");
                     }
                 }));
+    }
+
+    private static StartCheck check(NodeSettings<?, ?> settings) {
+        Object machine = settings.stateMachine();
+        return new StartCheck(
+                settings.options(),
+                StartCheck.Store.of("the state machine", machine, machine instanceof DurableStateMachine));
     }
 
     /**
@@ -80,6 +89,8 @@ public final class NodeStart {
         boolean hasRuntime = false;
         try {
             checkLibraries(settings);
+            StartCheck check = check(settings);
+            check.beforeOpen();
             JoinConfig joinConfig = settings.joinConfig();
             if (joinConfig != null) {
                 settings = ClusterJoin.complete(settings, joinConfig);
@@ -94,7 +105,7 @@ public final class NodeStart {
                     start,
                     Wiring.DIRECT,
                     new GroupStart.Progress<>(executed, execution -> link.attach(execution, commandBytesMax)));
-            run(settings, node, executed, link);
+            run(settings, check, node, executed, link);
             machine.runs(node.group());
             runs = true;
             return node;
@@ -180,10 +191,14 @@ public final class NodeStart {
 
     /** Runs an assembled node. Closes the node if it fails to start. */
     private static <C, R> void run(
-            NodeSettings<C, R> settings, NodeRuntime<C, R> node, AtomicBoolean executed, NodeServiceLink<C, R> link)
+            NodeSettings<C, R> settings,
+            StartCheck check,
+            NodeRuntime<C, R> node,
+            AtomicBoolean executed,
+            NodeServiceLink<C, R> link)
             throws IOException {
         try {
-            listen(node);
+            listen(node, check);
             link.connect(node.group());
             executed.set(true); // the first threads may execute commands even if a later thread fails to start
             node.run(); // the last step, so that an earlier failure leaves only storage and transport to close
@@ -197,8 +212,11 @@ public final class NodeStart {
         }
     }
 
-    /** Starts the transport and connects to the other members. */
-    public static void listen(NodeRuntime<?, ?> node) throws IOException {
+    /** Checks the stored membership, starts the transport and connects to the other members. */
+    public static void listen(NodeRuntime<?, ?> node, StartCheck check) throws IOException {
+        node.group()
+                .warnOf(check.afterReplay(
+                        node.group().network().addresses().members().values()));
         try {
             node.listen();
         } catch (IOException e) {

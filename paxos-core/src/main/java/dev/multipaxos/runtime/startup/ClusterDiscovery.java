@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -63,6 +64,8 @@ public final class ClusterDiscovery {
     private final EmptyDirectory directory;
     private final List<String> listed;
     private final DiscoveryResponse.Empty self;
+    private final boolean needsInit;
+    private final InitApproval approval = new InitApproval();
     private final DiscoveryResponder responder;
     private final EarlyTransport transport;
     private final DiscoveryRequests requests;
@@ -72,6 +75,7 @@ public final class ClusterDiscovery {
     private long listenedNanos;
     private boolean isInRound;
     private Set<String> membersAtRound = Set.of(); // the members that had tried to connect when the last round began
+    private List<Long> approvedAtRound = List.of(); // the runs that were approved when the last round began
     private long roundNanos; // when the current round began, or when the next one is due
     private @Nullable CompletableFuture<DiscoveryRequests.Outcome> idRequest;
     private volatile String reason = "it is contacting the listed addresses";
@@ -101,15 +105,18 @@ public final class ClusterDiscovery {
         String shared = (options.group == BootstrapConfig.CATALOG ? "hosts" : "nodes of group " + options.group)
                 + " at " + listed + ", Limits.alpha " + limits.alpha() + ", valueBytes " + limits.valueBytes()
                 + ", frameBytes " + limits.frameBytes()
-                + (joinConfig.allowsBootstrap() ? "" : DiscoveryRules.NO_BOOTSTRAP);
+                + (Boolean.FALSE.equals(options.allowBootstrap) ? DiscoveryRules.NO_BOOTSTRAP : "");
         this.self = new DiscoveryResponse.Empty(
                 joinConfig.cluster(),
                 Address.plain(joinConfig.address()),
                 options.transport().certifiedNode(),
                 shared,
                 joinConfig.zone(),
-                settings.isWitness());
-        this.responder = new DiscoveryResponder(options.group, self, directory, this::reason, time);
+                settings.isWitness(),
+                // No two runs start at the same readings of both clocks.
+                new SplittableRandom(time.currentTimeMillis() * 1_000_003 ^ time.nanoTime()).nextLong() | 1);
+        this.needsInit = !StartCheck.bootstrapsByItself(options);
+        this.responder = new DiscoveryResponder(options.group, self, directory, approval, this::reason, time);
         this.transport =
                 new EarlyTransport(options.transport(), options.listenAddress(), limits.frameBytes(), responder);
         this.requests = new DiscoveryRequests(transport, options.group, self.address());
@@ -182,6 +189,7 @@ public final class ClusterDiscovery {
             isInRound = true;
             roundNanos = nowNanos;
             membersAtRound = responder.members();
+            approvedAtRound = approval.take();
             round.clear();
         }
         Stream.concat(listed.stream(), responder.members().stream())
@@ -191,17 +199,25 @@ public final class ClusterDiscovery {
         return isComplete || nowNanos - roundNanos >= ROUND_NANOS ? evaluate(isComplete, nowNanos) : null;
     }
 
-    /** A new member ends the pause, because it has just bootstrapped the cluster or shows where the cluster is. */
+    /**
+     * A new member ends the pause, because it has just bootstrapped the cluster or shows where the cluster is. So does
+     * an approval.
+     */
     private boolean isRoundDue(long nowNanos) {
-        return nowNanos - roundNanos >= 0 || !membersAtRound.containsAll(responder.members());
+        return nowNanos - roundNanos >= 0 || !membersAtRound.containsAll(responder.members()) || approval.isPending();
     }
 
     private @Nullable MemberOptions evaluate(boolean isComplete, long nowNanos) throws WireException {
         Map<String, DiscoveryRequests.Outcome> outcomes = new TreeMap<>();
         round.forEach((address, request) -> outcomes.put(
                 address, request.getNow(new DiscoveryRequests.Outcome(null, address + " has not responded"))));
-        DiscoveryRules.Decision decision =
-                new DiscoveryRules(options.group, options.limits, self, listed, outcomes).decide();
+        DiscoveryRules rules = new DiscoveryRules(options.group, options.limits, self, listed, outcomes);
+        DiscoveryRules.Decision decision = rules.decide();
+        boolean hasListened = listenedNanos >= LISTEN_NANOS;
+        List<Long> runs = hasListened && decision instanceof DiscoveryRules.Bootstrap first && first.isFirst()
+                ? rules.runs()
+                : List.of();
+        approval.offer(runs, rules.hasFoundVoter());
         if (isComplete || decision instanceof DiscoveryRules.Join) {
             isInRound = false;
             roundNanos = nowNanos + Math.min(PAUSE_NANOS_MAX, PAUSE_NANOS_MIN + (nowNanos - startNanos) / 20);
@@ -214,7 +230,7 @@ public final class ClusterDiscovery {
             }
             idRequest = requests.send(join.leaderAddress(), true);
         } else if (decision instanceof DiscoveryRules.Bootstrap bootstrap) {
-            if (!bootstrap.isFirst() || listenedNanos >= LISTEN_NANOS) {
+            if (!bootstrap.isFirst() || (hasListened && (!needsInit || runs.equals(approvedAtRound)))) {
                 LOG.info(
                         "{} {} bootstraps the new cluster {} with {}",
                         settings.kind(),
@@ -223,10 +239,21 @@ public final class ClusterDiscovery {
                         listed);
                 return identified(bootstrap.node(), bootstrap.bootstrapRecord(), List.of());
             }
-            reason = "all listed directories are empty, and it is listening for other members before it bootstraps";
-            roundNanos = nowNanos + Math.min(roundNanos - nowNanos, LISTEN_NANOS - listenedNanos);
+            reason = needsInit
+                    ? waitsForInit()
+                    : "all listed directories are empty, and it is listening for other members before it bootstraps";
+            if (!hasListened) {
+                roundNanos = nowNanos + Math.min(roundNanos - nowNanos, LISTEN_NANOS - listenedNanos);
+            }
         }
         return null;
+    }
+
+    private String waitsForInit() {
+        boolean needsGroup = options.group != 1 && options.group != BootstrapConfig.CATALOG;
+        return "all listed directories are empty. If the cluster has had data, check the volumes and the data paths."
+                + " If it is new, create it with `paxos init --at " + self.address()
+                + (needsGroup ? " --group " + options.group : "") + "`";
     }
 
     private @Nullable MemberOptions onId(DiscoveryRequests.Outcome outcome) {

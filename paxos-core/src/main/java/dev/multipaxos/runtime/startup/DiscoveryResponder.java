@@ -2,9 +2,13 @@ package dev.multipaxos.runtime.startup;
 
 import dev.multipaxos.Membership;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.calls.Permission;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.peer.Address;
+import dev.multipaxos.spi.Authorizer;
+import dev.multipaxos.spi.Caller;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.RefusalTexts;
@@ -24,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Handles the inbound connections of a node that has an empty directory. The node tells other new nodes that it is
- * empty, and refuses all other connections. A member that tries to connect shows that the cluster exists, even if the
- * member's address is not listed. Thread-safe.
+ * empty, serves {@code init}, and refuses all other connections. A member that tries to connect shows that the cluster
+ * exists, even if the member's address is not listed. Thread-safe.
  */
 final class DiscoveryResponder {
     /** A member that has not tried to connect for this long is forgotten. */
@@ -34,6 +38,7 @@ final class DiscoveryResponder {
     private final int group;
     private final DiscoveryResponse.Empty self;
     private final EmptyDirectory directory;
+    private final InitApproval approval;
     private final Supplier<String> reason;
     private final TimeSource time;
     private final Map<String, Long> membersSeenNanos = new TreeMap<>(); // guarded by this
@@ -42,11 +47,13 @@ final class DiscoveryResponder {
             int group,
             DiscoveryResponse.Empty self,
             EmptyDirectory directory,
+            InitApproval approval,
             Supplier<String> reason,
             TimeSource time) {
         this.group = group;
         this.self = self;
         this.directory = directory;
+        this.approval = approval;
         this.reason = reason;
         this.time = time;
     }
@@ -55,13 +62,17 @@ final class DiscoveryResponder {
         return DiscoveryRequests.hello(group);
     }
 
-    /** {@return the report that the directory is empty; null if that is not certain any more} */
+    /** {@return the response; null if the request is unreadable, or the directory may not be empty any more} */
     @Nullable
-    Bytes response() {
+    ClientMessage respond(Caller caller, Bytes request) {
         try {
-            return directory.isStillEmpty() ? ClientCodec.head(new ClientMessage.Discovered(self)) : null;
+            if (ClientCodec.decode(request) instanceof ClientMessage.Init init) {
+                Permission.Denial denial = Permission.refusal(caller, Authorizer.Action.OPERATE);
+                return denial == null ? approval.respond(init, reason.get()) : denial.toResponse(1);
+            }
+            return directory.isStillEmpty() ? new ClientMessage.Discovered(self) : null;
         } catch (IOException e) {
-            return null; // The next round of the discovery reads the directory too, and reports the error.
+            return null; // The next round of the discovery reads the directory too, and reports its errors.
         }
     }
 
@@ -70,6 +81,14 @@ final class DiscoveryResponder {
         try {
             Hello hello = HelloCodec.decode(bytes);
             if (hello instanceof Hello.Client client) {
+                // An operator with the wrong group could create the cluster, but would never see it.
+                if (client.discovers()
+                        && client.operates()
+                        && client.group() != group
+                        && group != BootstrapConfig.CATALOG) {
+                    return Transport.Verdict.refused(
+                            "it asks for group " + client.group() + ", this node serves group " + group);
+                }
                 return client.discovers()
                         ? Transport.Verdict.client()
                         : Transport.Verdict.refused(PeerText.oneLine(refusal + ": " + reason.get()));

@@ -5,13 +5,15 @@ import dev.multipaxos.spi.Caller;
 import dev.multipaxos.spi.ForwardingTransport;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.RefusalTexts;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A transport that starts before its node. A joining node needs this, because it must query the seeds (the addresses of
  * running members) before it can open its storage. Until the node has started, only nodes that are looking for their
- * cluster may connect.
+ * cluster and {@code init} may connect.
  */
 public final class EarlyTransport extends ForwardingTransport {
 
@@ -103,20 +105,20 @@ public final class EarlyTransport extends ForwardingTransport {
 
         @Override
         public void onClient(long connection, Caller caller, Bytes frame) {
-            if (receiver != null || !respondEarly(connection)) {
+            if (receiver != null || !respondEarly(connection, caller, frame)) {
                 receiver().onClient(connection, caller, frame);
             }
         }
 
-        private synchronized boolean respondEarly(long connection) {
+        private synchronized boolean respondEarly(long connection, Caller caller, Bytes request) {
             if (receiver != null || responder == null) {
                 return false;
             }
-            Bytes response = responder.response();
+            ClientMessage response = responder.respond(caller, request);
             if (response == null) {
                 transport.closeClient(connection);
             } else {
-                transport.sendToClient(connection, response, Bytes.EMPTY);
+                transport.sendToClient(connection, ClientCodec.head(response), ClientCodec.body(response));
             }
             transport.flush();
             return true;

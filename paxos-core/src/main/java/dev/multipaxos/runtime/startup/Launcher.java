@@ -60,14 +60,16 @@ public final class Launcher<T> {
     /**
      * Starts the runtime at once if the directory has been used before, and otherwise begins the discovery.
      *
-     * @throws PaxosException.StartFailed if the directory cannot be read or the address cannot be bound
+     * @throws PaxosException.StartFailed if the check fails, the directory cannot be read or the address cannot be
+     *     bound
      */
-    public static <T> Launcher<T> start(ClusterDiscovery.Settings settings, Steps<T> steps) {
+    public static <T> Launcher<T> start(ClusterDiscovery.Settings settings, StartCheck check, Steps<T> steps) {
         ClusterDiscovery discovery;
         boolean interrupted = Thread.interrupted(); // An interrupt would close the file channels.
         try {
             ProtocolBuffers.check();
             settings.options().transport().check();
+            check.beforeOpen();
             discovery = ClusterDiscovery.begin(settings, TimeSource.SYSTEM);
         } catch (IOException e) {
             steps.abandoned().run();

@@ -121,7 +121,8 @@ public final class StoreMonitor {
         return directories;
     }
 
-    private static @Nullable Path directory(StoreReporter reporter) {
+    /** {@return the directory of a store; null if there is none, or it is unknown} */
+    public static @Nullable Path directory(StoreReporter reporter) {
         Path directory = reporter.storeDirectory();
         return directory == null && reporter instanceof CheckpointStateMachine<?, ?> machine
                 ? machine.checkpointDirectory()

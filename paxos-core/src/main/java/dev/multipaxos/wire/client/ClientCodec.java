@@ -110,6 +110,8 @@ public final class ClientCodec {
             case ClientMessage.HostRequest request ->
                 head(new OutgoingHeader(ClientHead.HOST_REQUEST_FIELD_NUMBER, request.fields()));
             case ClientMessage.Discover request -> head(DiscoveryFields.of(request));
+            case ClientMessage.Init request -> head(DiscoveryFields.of(request));
+            case ClientMessage.InitState state -> head(DiscoveryFields.of(state));
             case ClientMessage.Discovered discovered -> head(DiscoveryFields.of(discovered.response()));
             case ClientMessage.Describe describe ->
                 head(new OutgoingHeader(
@@ -322,13 +324,11 @@ public final class ClientCodec {
             case ClientHead.DESCRIBE_FIELD_NUMBER -> {
                 MembersProto.Describe request = HeaderFields.readMessage(in, DESCRIBE);
                 return request.hasDiscover()
-                        ? new ClientMessage.Discover(
-                                request.getDiscover().getWantsId(),
-                                request.getDiscover().getAddress())
+                        ? DiscoveryFields.request(request.getDiscover())
                         : new ClientMessage.Describe(request.getId());
             }
             case ClientHead.DISCOVERED_FIELD_NUMBER -> {
-                return new ClientMessage.Discovered(DiscoveryFields.readResponse(in));
+                return DiscoveryFields.readResponse(in);
             }
             case ClientHead.DESCRIPTION_FIELD_NUMBER -> {
                 MembersProto.Description response = HeaderFields.readMessage(in, DESCRIPTION);

@@ -219,6 +219,24 @@ public sealed interface ClientMessage {
     record Discovered(DiscoveryResponse response) implements ClientMessage {}
 
     /**
+     * Asks a node to bootstrap its cluster. A node with an empty directory responds with an {@link InitState}. Any
+     * other node, and one that runs an earlier version, responds as it does to {@link Discover}.
+     *
+     * @param runs the {@link InitState#runs} that the sender approves; empty to ask only for the state
+     */
+    record Init(List<Long> runs) implements ClientMessage {}
+
+    /**
+     * The response of a node with an empty directory to {@link Init}.
+     *
+     * @param runs the {@link DiscoveryResponse.Empty#run} of each listed node, if a bootstrap needs nothing but an
+     *     approval; otherwise empty
+     * @param clusterExists whether the responder has found a member that votes
+     * @param reason why the responder waits
+     */
+    record InitState(List<Long> runs, boolean clusterExists, String reason) implements ClientMessage {}
+
+    /**
      * The response to {@link Describe}.
      *
      * @param id the request id

@@ -19,13 +19,35 @@ final class DiscoveryFields {
     private DiscoveryFields() {}
 
     static OutgoingHeader of(ClientMessage.Discover request) {
+        return of(
+                MembersProto.Discover.newBuilder().setWantsId(request.wantsId()).setAddress(request.address()));
+    }
+
+    static OutgoingHeader of(ClientMessage.Init request) {
+        return of(MembersProto.Discover.newBuilder()
+                .setInit(MembersProto.Init.newBuilder().addAllRuns(request.runs())));
+    }
+
+    private static OutgoingHeader of(MembersProto.Discover.Builder request) {
         return new OutgoingHeader(
                 ClientProto.ClientHead.DESCRIBE_FIELD_NUMBER,
-                MembersProto.Describe.newBuilder()
-                        .setId(1)
-                        .setDiscover(MembersProto.Discover.newBuilder()
-                                .setWantsId(request.wantsId())
-                                .setAddress(request.address()))
+                MembersProto.Describe.newBuilder().setId(1).setDiscover(request).build());
+    }
+
+    static ClientMessage request(MembersProto.Discover proto) {
+        return proto.hasInit()
+                ? new ClientMessage.Init(proto.getInit().getRunsList())
+                : new ClientMessage.Discover(proto.getWantsId(), proto.getAddress());
+    }
+
+    static OutgoingHeader of(ClientMessage.InitState state) {
+        return new OutgoingHeader(
+                ClientProto.ClientHead.DISCOVERED_FIELD_NUMBER,
+                MembersProto.Discovered.newBuilder()
+                        .setInitState(MembersProto.InitState.newBuilder()
+                                .addAllRuns(state.runs())
+                                .setClusterExists(state.clusterExists())
+                                .setReason(state.reason()))
                         .build());
     }
 
@@ -37,7 +59,8 @@ final class DiscoveryFields {
                     .setNode(empty.certifiedNode())
                     .setSettings(empty.settings())
                     .setZone(empty.zone())
-                    .setWitness(empty.isWitness());
+                    .setWitness(empty.isWitness())
+                    .setRun(empty.run());
         } else if (response instanceof DiscoveryResponse.Initialized node) {
             ClientMessage.Description view = node.view();
             proto.setNode(view.node())
@@ -59,8 +82,15 @@ final class DiscoveryFields {
         return new OutgoingHeader(ClientProto.ClientHead.DISCOVERED_FIELD_NUMBER, proto.build());
     }
 
-    static DiscoveryResponse readResponse(CodedInputStream in) throws IOException {
+    static ClientMessage readResponse(CodedInputStream in) throws IOException {
         MembersProto.Discovered proto = HeaderFields.readMessage(in, RESPONSE);
+        MembersProto.InitState state = proto.getInitState();
+        return proto.hasInitState()
+                ? new ClientMessage.InitState(state.getRunsList(), state.getClusterExists(), state.getReason())
+                : new ClientMessage.Discovered(response(proto));
+    }
+
+    private static DiscoveryResponse response(MembersProto.Discovered proto) throws IOException {
         if (proto.getBootstrapRecord().isEmpty()) {
             return new DiscoveryResponse.Empty(
                     proto.getCluster(),
@@ -68,7 +98,8 @@ final class DiscoveryFields {
                     (int) HeaderFields.notNegative("the certified node id", proto.getNode()),
                     proto.getSettings(),
                     RegisterCodec.zone(proto.getZone()),
-                    proto.getWitness());
+                    proto.getWitness(),
+                    proto.getRun());
         }
         ClientMessage.Description view = new ClientMessage.Description(
                 0,

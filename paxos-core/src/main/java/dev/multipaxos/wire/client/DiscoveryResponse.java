@@ -16,8 +16,16 @@ public sealed interface DiscoveryResponse {
      * @param settings a description of the settings that must be equal on all initial members
      * @param zone the responder's zone; empty if it has none
      * @param isWitness whether the responder has no state machine
+     * @param run identifies this start of the responder, which has had no data since then; 0 from an earlier version
      */
-    record Empty(String cluster, String address, int certifiedNode, String settings, String zone, boolean isWitness)
+    record Empty(
+            String cluster,
+            String address,
+            int certifiedNode,
+            String settings,
+            String zone,
+            boolean isWitness,
+            long run)
             implements DiscoveryResponse {}
 
     /**

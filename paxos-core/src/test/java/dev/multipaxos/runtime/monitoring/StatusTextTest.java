@@ -94,7 +94,8 @@ class StatusTextTest {
                                     new StoreStatus("", DiskSpace.PLENTY, false));
                         case "cursors" -> List.of(new CursorStatus("search index", 7, 800, 65_536, true));
                         case "storeBlockers" -> List.of("a transaction holds the write lock");
-                        case "workProblems", "portGaps" -> List.of("the leader work of Mailer has stopped");
+                        case "workProblems", "portGaps", "ephemeralStorage" ->
+                            List.of("the leader work of Mailer has stopped");
                         default -> List.of(number, number + 1);
                     };
                 default -> throw new AssertionError("the test needs a sample value for " + setter);

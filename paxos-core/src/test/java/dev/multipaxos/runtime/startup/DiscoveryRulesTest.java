@@ -27,7 +27,7 @@ class DiscoveryRulesTest {
             BootstrapCheck.record(1, Membership.of("1=a:1", "2=a:2", "3=a:3"), Limits.defaults());
 
     private static DiscoveryResponse.Empty empty(int node) {
-        return new DiscoveryResponse.Empty("meta", "a:" + node, 0, "", "", false);
+        return new DiscoveryResponse.Empty("meta", "a:" + node, 0, "", "", false, node);
     }
 
     private static DiscoveryRequests.Outcome outcome(int node, String state) {

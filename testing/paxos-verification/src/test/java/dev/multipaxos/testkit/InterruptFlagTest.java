@@ -250,7 +250,7 @@ class InterruptFlagTest {
                 return enter("keys.key", new SecretKeySpec(new byte[32], "AES"));
             }
         };
-        return FileStorage.at(directory, keys).withSegmentBytes(Hosts.SEGMENT_BYTES);
+        return FileStorage.at(directory, keys).withClearStores().withSegmentBytes(Hosts.SEGMENT_BYTES);
     }
 
     private NettyTransport transport() {

@@ -59,6 +59,11 @@ abstract class SimulatedTransport implements Transport {
     }
 
     @Override
+    public boolean isInProcess() {
+        return true;
+    }
+
+    @Override
     public int start(String bind, int frameBytesMax, Receiver target) {
         receiver = target;
         return node.id();

@@ -75,6 +75,11 @@ abstract class MemoryServer extends MemoryProcess implements Transport, TimeSour
     abstract boolean runThreads() throws Exception;
 
     @Override
+    public boolean isInProcess() {
+        return true;
+    }
+
+    @Override
     final void work() throws Exception {
         boolean hasMore = !isKilled;
         while (hasMore) {

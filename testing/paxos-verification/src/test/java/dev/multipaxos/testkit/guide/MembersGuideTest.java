@@ -49,11 +49,9 @@ class MembersGuideTest {
         return node;
     }
 
-    private static PaxosNode<Long, Long> start(
-            List<String> addresses, String ownAddress, Path directory, boolean isFirstStart) {
+    private static PaxosNode<Long, Long> start(List<String> addresses, String ownAddress, Path directory) {
         PaxosNode<Long, Long> node = PaxosNode.builder(new Counter(), Codec.int64(), Codec.int64())
                 .cluster("orders", addresses, ownAddress)
-                .allowBootstrap(isFirstStart)
                 .storage(FileStorage.at(directory))
                 .transport(NettyTransport.tcp())
                 .start();
@@ -68,13 +66,13 @@ class MembersGuideTest {
         List<PaxosNode<Long, Long>> nodes = new ArrayList<>();
         try {
             for (int i = 0; i < 3; i++) {
-                nodes.add(start(all.subList(0, 3), all.get(i), disks.resolve("disk-" + i), true));
+                nodes.add(start(all.subList(0, 3), all.get(i), disks.resolve("disk-" + i)));
             }
             nodes.forEach(each -> each.propose(1L, Cluster.LONG).join());
             nodes.forEach(Cluster::awaitBootstrapped);
             nodes.get(2).close();
             PaxosNode<Long, Long> added =
-                    start(List.of(all.get(0), all.get(1), all.get(3)), all.get(3), disks.resolve("disk-3"), false);
+                    start(List.of(all.get(0), all.get(1), all.get(3)), all.get(3), disks.resolve("disk-3"));
             nodes.add(added);
             Cluster.await(() -> added.status().health().toString().contains("members().replace(3, 4)"));
 

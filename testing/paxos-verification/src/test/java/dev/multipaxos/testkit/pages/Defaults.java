@@ -68,7 +68,8 @@ final class Defaults {
                 List.of(found("Options", "DEFAULT =\\s+new Options\\(\\w+\\.\\w+, (0, 0), ")
                         .replace("0, 0", "depends on the volume"));
             case "withEncryptionRequired" -> List.of(found("Options", "DAILY, null, (\\w+), "));
-            case "withEncryptedStores" -> List.of(found("Options", "DAILY, null, \\w+, (\\w+)\\)"));
+            case "withEncryptedStores" -> List.of(found("Options", "DAILY, null, \\w+, (\\w+), "));
+            case "withClearStores" -> List.of(found("Options", "DAILY, null, \\w+, \\w+, (\\w+)\\)"));
             default -> throw new IllegalArgumentException("unknown setting FileStorage." + setting);
         };
     }

@@ -30,6 +30,7 @@ final class AddressNetwork implements TimeSource {
     private final Map<String, Endpoint> bound = new LinkedHashMap<>();
     private final ArrayDeque<Delivery> inFlight = new ArrayDeque<>();
     private final Set<List<String>> cuts = new HashSet<>();
+    boolean isInProcess = true; // if false, a new cluster waits for init
     boolean dropsBulk;
     boolean reportsExits; // whether a peer whose address is no longer bound is reported as exited
     Duration wallClockOffset = Duration.ZERO;
@@ -119,6 +120,11 @@ final class AddressNetwork implements TimeSource {
 
         private Receiver receiver() {
             return requireNonNull(receiver);
+        }
+
+        @Override
+        public boolean isInProcess() {
+            return isInProcess;
         }
 
         @Override

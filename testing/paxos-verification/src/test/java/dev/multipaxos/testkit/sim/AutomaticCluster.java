@@ -61,6 +61,12 @@ final class AutomaticCluster {
         for (int i = 0; i < list.size(); i++) {
             all.add(start(machine(i, hasZones)));
         }
+        startLoad(all, hasZones);
+        return all;
+    }
+
+    /** Waits for the new cluster of these processes, and starts the load. */
+    void startLoad(List<AutomaticProcess> all, boolean hasZones) {
         awaitWhole(all);
         if (kind == Kind.HOSTS) {
             await(all.get(0).host().calls().create(AutomaticProcess.COUNTERS, AutomaticProcess.GROUP, 0));
@@ -73,7 +79,6 @@ final class AutomaticCluster {
             awaitWhole(all);
         }
         isLoaded = true;
-        return all;
     }
 
     AutomaticProcess start(Config config) {

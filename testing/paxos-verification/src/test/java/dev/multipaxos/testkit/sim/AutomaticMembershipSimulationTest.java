@@ -15,7 +15,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Applies generated mistakes of operators and orchestrators to one machine of three. The other two must keep serving,
- * there must be only one cluster, and the documented remedies must make the cluster whole again.
+ * there must be only one cluster, and the documented remedies must make the cluster whole again. Also runs the
+ * {@link InitSimulation} with the same seeds.
  */
 @Tag("scaled")
 class AutomaticMembershipSimulationTest {
@@ -55,6 +56,13 @@ class AutomaticMembershipSimulationTest {
             cluster.mustServe(machines);
             machines.add(new Episode(cluster, machines, victim).run());
         }
+    }
+
+    @ParameterizedTest(name = "{0}, seed {1}")
+    @MethodSource("runs")
+    @Tag("slow")
+    void only_init_creates_a_cluster_and_never_a_second_one(Kind kind, long seed) {
+        new InitSimulation(kind, seed).run();
     }
 
     /** A series of mistakes on one machine, and the repair of that machine. */

@@ -107,13 +107,8 @@ class DiscoveredProcess<C, R> {
                 FileStorage.on(config.disk(), Runnable::run, random::nextLong).withSegmentBytes(32 << 10);
         MemberOptions options = new MemberOptions();
         options.joinConfig = new JoinConfig(
-                config.address(),
-                Bytes.EMPTY,
-                List.of(),
-                config.list(),
-                isHost ? "" : config.zone(),
-                "meta",
-                config.allowsBootstrap());
+                config.address(), Bytes.EMPTY, List.of(), config.list(), isHost ? "" : config.zone(), "meta");
+        options.allowBootstrap = config.allowsBootstrap() ? null : Boolean.FALSE;
         options.group = isHost ? BootstrapConfig.CATALOG : 1;
         options.bind = bind;
         options.storage = storage;
