@@ -165,7 +165,7 @@ public final class NodeHealth {
          * Quorums count zones, so that the loss of one member can stop a cluster that a majority would keep running.
          */
         UNSAFE_ZONES(false),
-        /** The member would create an empty cluster if all volumes were missing: {@link NodeStatus#bootstrapAllowed}. */
+        /** Missing volumes would lead to a new, empty cluster: {@link NodeStatus#bootstrapAllowed}. */
         BOOTSTRAP_ALLOWED(false),
         /** The member's data ends with its container or its machine's power: {@link NodeStatus#ephemeralStorage}. */
         STORAGE_EPHEMERAL(false);

@@ -51,7 +51,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Isolated("counts the log lines of node 1")
 class OptionalMethodsTest {
     private static final String ALL = ".*";
-    private static final Membership ALONE = Membership.of("1=local:1");
+    private static final Membership ALONE = Membership.of("1=127.0.0.1:1");
     private static final String OLD_KEY = "old " + "11".repeat(32) + "\n";
     private static final String NEW_KEY = "new " + "22".repeat(32) + "\n";
 
@@ -236,8 +236,8 @@ class OptionalMethodsTest {
     @Test
     void running_members_that_cannot_be_asked_are_not_called_unresponsive() {
         try (Cluster cluster = new Cluster(3)) {
-            cluster.customizer =
-                    (id, builder) -> builder.transport(without(ALL, Transport.class, cluster.network.transport(id)));
+            cluster.customizer = (id, builder) ->
+                    builder.transport(without("(?!isInProcess).*", Transport.class, cluster.network.transport(id)));
             cluster.startAll().awaitLeader();
 
             StopSafety safety = cluster.node(1).checkStopSafety(Cluster.LONG).join();

@@ -136,7 +136,7 @@ class StartCheckTest {
                     .allowEphemeralStorage(allowEphemeralStorage);
             switch (identity) {
                 case MEMBER -> builder.member(1, membership());
-                case JOIN -> builder.join(own, addresses.getLast());
+                case JOIN -> builder.join(new Member(1, own), addresses.getLast());
                 case CLUSTER -> builder.cluster("orders", addresses, own);
             }
             if (allowBootstrap != null) {
@@ -152,7 +152,7 @@ class StartCheckTest {
                 .allowEphemeralStorage(allowEphemeralStorage);
         switch (identity) {
             case MEMBER -> builder.member(1, membership());
-            case JOIN -> builder.join(own, addresses.getLast());
+            case JOIN -> builder.join(new Member(1, own), addresses.getLast());
             case CLUSTER -> builder.cluster("orders", addresses, own);
         }
         if (allowBootstrap != null) {

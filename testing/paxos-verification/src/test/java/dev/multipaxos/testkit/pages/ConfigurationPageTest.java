@@ -57,6 +57,7 @@ class ConfigurationPageTest {
             Map.entry("member", "none"),
             Map.entry("join", "none"),
             Map.entry("listener", "none"),
+            Map.entry("allowBootstrap", "only if local"),
             Map.entry("requireMarker", "none"),
             Map.entry("withQuorums", "majorities"),
             Map.entry("withLease", "none"),
