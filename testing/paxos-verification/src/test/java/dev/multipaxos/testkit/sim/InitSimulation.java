@@ -107,8 +107,7 @@ final class InitSimulation {
             unaware.call.poll();
             if (operators.removeIf(operator -> operator.call.poll())) {
                 cluster.check(
-                        2 * machines.stream().filter(AutomaticProcess::hasId).count() > machines.size(),
-                        "init succeeds before the cluster exists");
+                        machines.stream().anyMatch(InitSimulation::votes), "init succeeds before the cluster exists");
             }
             repeatOne();
             if (step < 2 * TIMEOUT_STEPS && random.nextInt(restartOneIn) == 0) {
@@ -117,6 +116,11 @@ final class InitSimulation {
             cluster.pass(STEP);
         }
         return unaware;
+    }
+
+    private static boolean votes(AutomaticProcess machine) {
+        return machine.hasId()
+                && machine.status().membership().awaitedFounders().isEmpty();
     }
 
     private void expectNoCluster(String when, List<Operator> running) {
