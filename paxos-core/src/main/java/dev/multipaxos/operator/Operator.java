@@ -8,6 +8,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.operator.backup.BackupLease;
 import dev.multipaxos.operator.backup.BackupWriter;
+import dev.multipaxos.operator.backup.ClearTextCheck;
 import dev.multipaxos.operator.backup.ContinuousBackup;
 import dev.multipaxos.operator.backup.SnapshotCopy;
 import dev.multipaxos.operator.format.PrivateFiles;
@@ -419,6 +420,7 @@ public final class Operator implements AutoCloseable {
      *     unusable
      * @throws PaxosException.Unavailable if the member does not respond or rejects the request, or if no quorum
      *     confirms that the member is up to date
+     * @throws PaxosException.NotExecuted if a member encrypts its files, because this backup is in clear text
      */
     public long backUp(String member, OutputStream out) throws IOException {
         return Denials.reported(() -> copy(member, out));
@@ -429,6 +431,7 @@ public final class Operator implements AutoCloseable {
         if (BootstrapConfigCodec.decode(described.bootstrapRecord()).group() == BootstrapConfig.CATALOG) {
             return backUp(List.of(member), out, BackupOptions.defaults()).slot(); // One host may lack some groups.
         }
+        ClearTextCheck.requireNoKeys(new ClusterProbe(requests, List.of(member)).survey(id -> false, true));
         long startMillis = System.currentTimeMillis();
         long deadline = System.nanoTime() + requests.timeout().toNanos();
         while (true) {
@@ -474,6 +477,8 @@ public final class Operator implements AutoCloseable {
      * @throws IOException if the file exists or cannot be written, or a key is not available
      * @throws PaxosException.Unavailable if no quorum confirms that any member is up to date, or copying fails for
      *     every member that is tried
+     * @throws PaxosException.NotExecuted if a member encrypts its files, and the options have neither keys nor {@link
+     *     BackupKeys#clearText}
      */
     public BackupResult backUp(List<String> members, Path file, BackupOptions options) throws IOException {
         requireAbsent(file);

@@ -70,6 +70,7 @@ class ClearTextBackupTest {
             assertRefused(run(at, "directory", "backup", "--follow"));
             assertThatThrownBy(() -> operator.backUp(List.of(at), out, BackupOptions.defaults()))
                     .isInstanceOf(PaxosException.NotExecuted.class);
+            assertThatThrownBy(() -> operator.backUp(at, out)).isInstanceOf(PaxosException.NotExecuted.class);
             assertThat(out.size()).isZero();
 
             assertThat(run(at, "both", "backup", "--clear-text", "--keys=" + keys())

@@ -1,6 +1,5 @@
 package dev.multipaxos.operator.backup;
 
-import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.operator.BackupResult;
@@ -10,6 +9,7 @@ import dev.multipaxos.operator.format.BackupCipher;
 import dev.multipaxos.operator.remote.AdminClient;
 import dev.multipaxos.operator.remote.ClusterProbe;
 import dev.multipaxos.operator.remote.Waits;
+import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.wire.stored.BackupHeader;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -20,6 +20,7 @@ import dev.multipaxos.runtime.startup.MemberStart;
 import dev.multipaxos.runtime.startup.StartCheck;
 import dev.multipaxos.runtime.store.Resources;
 import dev.multipaxos.util.AddressParts;
+import dev.multipaxos.util.ApplicationFailure;
 import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.stored.ProtocolBuffers;
@@ -110,6 +111,9 @@ public final class NodeStart {
             runs = true;
             return node;
         } catch (Exception e) {
+            if (e instanceof ApplicationFailure) { // Its message refers to the log.
+                OneLineLog.of(NodeStart.class).error("node {} cannot start", settings.node(), e);
+            }
             throw new PaxosException.StartFailed(
                     (settings.node() == 0 ? "the node" : "node " + settings.node()) + " cannot start: "
                             + FileErrors.explain(StoreFailedException.unwrap(e)),

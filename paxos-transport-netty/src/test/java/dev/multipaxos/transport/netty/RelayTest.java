@@ -141,8 +141,10 @@ class RelayTest {
 
         assertThat(relayed(Tls.token(secret.clientToken("billing")), relay, member))
                 .isEqualTo(Caller.client("billing"));
-        assertThat(relayed(Tls.token(secret.operatorToken("billing")), relay, member)).isEqualTo(Caller.operator("billing"));
-        assertThat(relayed(Tls.token(secret.clientToken("listed")), relay, member)).isEqualTo(Caller.operator("listed"));
+        assertThat(relayed(Tls.token(secret.operatorToken("billing")), relay, member))
+                .isEqualTo(Caller.operator("billing"));
+        assertThat(relayed(Tls.token(secret.clientToken("listed")), relay, member))
+                .isEqualTo(Caller.operator("listed"));
         assertThat(relayed(secret, relay, member)).isEqualTo(Caller.operator("node/member"));
     }
 
