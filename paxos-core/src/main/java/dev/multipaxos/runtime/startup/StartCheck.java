@@ -134,7 +134,7 @@ public record StartCheck(MemberOptions options, List<Store> stores) {
                 addIfEphemeral(found, store, FileSystemTypes.of(store.directory()));
             }
         }
-        return found;
+        return List.copyOf(found);
     }
 
     private static void addIfEphemeral(List<String> found, Object place, String type) {
