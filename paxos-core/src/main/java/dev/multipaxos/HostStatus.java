@@ -256,6 +256,10 @@ public record HostStatus(
                         .stores(catalog.storage().stores().stream()
                                 .map(store -> new StoreStatus("", store.disk(), store.declaredEncrypted()))
                                 .toList())
+                        .ephemeralStorage(
+                                catalog.ephemeralStorage().isEmpty()
+                                        ? List.of()
+                                        : List.of("some data is on an ephemeral file system"))
                         .cursors(List.of())
                         .workProblems(
                                 catalog.load().workProblems().isEmpty()

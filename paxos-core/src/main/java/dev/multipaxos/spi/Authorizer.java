@@ -10,8 +10,9 @@ package dev.multipaxos.spi;
  * authorizes commands and membership changes, whereas a query is authorized by the member that serves it.
  *
  * <p><b>Threads.</b> The authorizer is called for each message from a client. The calls come from the node's threads
- * that apply and validate commands, and may be concurrent. The authorizer must return immediately and use only data in
- * memory. If it throws, the client's request is denied.
+ * that apply and validate commands, and may be concurrent. While a member waits for its cluster, they come from the
+ * transport's threads. The authorizer must return immediately and use only data in memory.
+ * If it throws, the client's request is denied.
  */
 @FunctionalInterface
 public interface Authorizer {

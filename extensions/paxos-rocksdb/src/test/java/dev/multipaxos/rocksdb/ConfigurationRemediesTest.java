@@ -15,6 +15,7 @@ import dev.multipaxos.fixtures.Warnings;
 import dev.multipaxos.rocksdb.Machine.Kind;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.storage.StorageKeys;
+import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -59,6 +60,7 @@ class ConfigurationRemediesTest extends RemedyTestBase {
         cluster.start(2, 3);
         Machine first = cluster.machine(1);
         String port = first.address.substring(first.address.indexOf(':'));
+        first.transport = NettyTransport::insecure;
         first.bind = "192.0.2.1" + port; // This address is reserved for documentation.
         assertThat(cluster.failedStart(1)).contains("cannot listen on", "bind(\"0.0.0.0:port\")");
 
