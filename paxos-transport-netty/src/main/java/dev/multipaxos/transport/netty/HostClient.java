@@ -284,7 +284,8 @@ public final class HostClient implements AutoCloseable {
 
         /**
          * Connects with the credentials of a host in this process, or in plaintext if that host has chosen it. This has
-         * no effect unless the host's transport is a {@link NettyTransport}, or a {@link ForwardingTransport} around one.
+         * no effect unless the host's transport is a {@link NettyTransport}, or a {@link ForwardingTransport} around
+         * one.
          */
         public Builder asMember(PaxosHost host) {
             if (ForwardingTransport.unwrap(host.transport()) instanceof NettyTransport transport) {

@@ -69,13 +69,13 @@ public final class Tls {
 
     /**
      * Creates the configuration of a member from the cluster's secret, such as the output of {@code openssl rand
-     * -base64 32}. Connections use TLS 1.3 with keys that are derived from the secret. Whoever has the secret can act as
-     * any member, so give clients a {@linkplain #clientToken token} instead.
+     * -base64 32}. Connections use TLS 1.3 with keys that are derived from the secret. Whoever has the secret can act
+     * as any member, so give clients a {@linkplain #clientToken token} instead.
      *
      * @param secrets one secret of at least 32 characters. During a rotation, it is a list that is separated by commas
      *     or line ends: the first secret is presented, and all are accepted. White space around a secret is ignored
-     * @throws IllegalArgumentException if the text is null or empty, or a secret is too short or is a token. The message
-     *     never contains a secret
+     * @throws IllegalArgumentException if the text is null or empty, or a secret is too short or is a token. The
+     *     message never contains a secret
      */
     public static Tls secret(@Nullable String secrets) {
         return new Tls(null, Secret.parse(secrets));

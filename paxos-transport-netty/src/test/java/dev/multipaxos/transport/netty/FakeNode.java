@@ -45,7 +45,7 @@ public final class FakeNode implements Receiver, AutoCloseable {
         this.hello = Bytes.utf8(Integer.toString(id));
     }
 
-    static FakeNode started(int id, NettyTransport transport) throws IOException {
+    public static FakeNode started(int id, NettyTransport transport) throws IOException {
         FakeNode node = new FakeNode(id, transport);
         node.port = transport.start("127.0.0.1:0", 4 << 20, node);
         return node;

@@ -15,7 +15,9 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Plaintext leaves loopback only by choice. The address 0.0.0.0 is not loopback as written, but reaches this machine. */
+/**
+ * Plaintext leaves loopback only by choice. The address 0.0.0.0 is not loopback as written, but reaches this machine.
+ */
 @Timeout(60)
 class PlaintextTest extends LeakChecked {
 

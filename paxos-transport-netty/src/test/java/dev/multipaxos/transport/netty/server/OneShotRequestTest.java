@@ -3,6 +3,7 @@ package dev.multipaxos.transport.netty.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Transport.Answer;
 import dev.multipaxos.transport.netty.FakeNode;
@@ -124,7 +125,7 @@ class OneShotRequestTest extends LeakChecked {
     @Test
     void a_request_fails_if_the_host_name_cannot_be_resolved() throws Exception {
         address = "[fe80::1%nowhere0]:7001"; // Resolving this address needs no DNS query.
-        try (FakeNode node = FakeNode.started(1, PATIENT, FRAME_MAX)) {
+        try (FakeNode node = FakeNode.started(1, NettyTransport.insecure(PATIENT))) {
             ask(node);
             assertThat(outcomes.await()).startsWith(address + ": its name cannot be resolved: ");
         }

@@ -31,8 +31,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * The fuzz target that {@code bin/nightly fuzz} runs for this module. It covers the parsers for frames, addresses,
- * tokens and the names in certificates. Every build also runs this target on the seed inputs and on the inputs that the fuzzer
- * found earlier.
+ * tokens and the names in certificates. Every build also runs this target on the seed inputs and on the inputs that the
+ * fuzzer found earlier.
  */
 public final class FuzzedInputTest {
 
