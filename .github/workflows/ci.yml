@@ -15,7 +15,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          fetch-depth: 0 # bin/earlier-version builds the older previews from the history.
+          fetch-depth: 0 # bin/earlier-version builds the earlier versions from the history.
       - uses: actions/cache@v5
         with:
           path: testing/compatibility/src/test/earlier/*/*.jar
@@ -23,7 +23,7 @@ jobs:
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
-          # The last version is the default. JDK 17 builds the older previews.
+          # The last version is the default. JDK 17 builds the previews.
           java-version: |
             17
             25

@@ -31,7 +31,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          fetch-depth: 0 # bin/earlier-version builds the older previews from the history.
+          fetch-depth: 0 # bin/earlier-version builds the earlier versions from the history.
       - uses: actions/setup-java@v6
         with:
           distribution: temurin

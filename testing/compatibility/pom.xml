@@ -197,50 +197,5 @@
         </dependency>
       </dependencies>
     </profile>
-    <profile>
-      <!-- Resolves the previous release once it is a published one, so that the default build needs no script. -->
-      <id>published-previous-release</id>
-      <activation>
-        <property>
-          <name>previous.release</name>
-        </property>
-      </activation>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-dependency-plugin</artifactId>
-            <version>3.11.0</version>
-            <executions>
-              <execution>
-                <phase>generate-test-resources</phase>
-                <goals>
-                  <goal>copy</goal>
-                </goals>
-                <configuration>
-                  <outputDirectory>${project.basedir}/src/test/earlier/${previous.release}</outputDirectory>
-                  <stripVersion>true</stripVersion>
-                  <artifactItems>
-                    <artifactItem><groupId>dev.multipaxos</groupId><artifactId>paxos-codecs</artifactId><version>${previous.release}</version></artifactItem>
-                    <artifactItem><groupId>dev.multipaxos</groupId><artifactId>paxos-core</artifactId><version>${previous.release}</version></artifactItem>
-                    <artifactItem><groupId>dev.multipaxos</groupId><artifactId>paxos-live</artifactId><version>${previous.release}</version></artifactItem>
-                    <artifactItem><groupId>dev.multipaxos</groupId><artifactId>paxos-locks</artifactId><version>${previous.release}</version></artifactItem>
-                    <artifactItem><groupId>dev.multipaxos</groupId><artifactId>paxos-micrometer</artifactId><version>${previous.release}</version></artifactItem>
-                    <artifactItem><groupId>dev.multipaxos</groupId><artifactId>paxos-ranges</artifactId><version>${previous.release}</version></artifactItem>
-                    <artifactItem><groupId>dev.multipaxos</groupId><artifactId>paxos-rocksdb</artifactId><version>${previous.release}</version></artifactItem>
-                    <artifactItem><groupId>dev.multipaxos</groupId><artifactId>paxos-settings</artifactId><version>${previous.release}</version></artifactItem>
-                    <artifactItem><groupId>dev.multipaxos</groupId><artifactId>paxos-spring-boot-starter</artifactId><version>${previous.release}</version></artifactItem>
-                    <artifactItem><groupId>dev.multipaxos</groupId><artifactId>paxos-sql</artifactId><version>${previous.release}</version></artifactItem>
-                    <artifactItem><groupId>dev.multipaxos</groupId><artifactId>paxos-storage</artifactId><version>${previous.release}</version></artifactItem>
-                    <artifactItem><groupId>dev.multipaxos</groupId><artifactId>paxos-testkit</artifactId><version>${previous.release}</version></artifactItem>
-                    <artifactItem><groupId>dev.multipaxos</groupId><artifactId>paxos-transport-netty</artifactId><version>${previous.release}</version></artifactItem>
-                  </artifactItems>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
   </profiles>
 </project>

@@ -33,6 +33,7 @@ class AbandonedSegmentTest {
     }
 
     @Test
+    @Tag("slow")
     void the_previous_release_refuses_the_moved_files(@TempDir Path root) throws Exception {
         assertRefused(Version.previous(), root);
     }

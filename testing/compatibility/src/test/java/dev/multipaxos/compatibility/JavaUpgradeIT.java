@@ -34,8 +34,8 @@ class JavaUpgradeIT {
                         Stream.of(Files.readString(target.resolve("classpath")).split(File.pathSeparator))
                                 .map(Path::of))
                 .toList();
-        Version onJava17 = new Version("release", classPath, Path.of(System.getProperty("release.jdk")));
-        Version onJava25 = new Version("release", classPath, Version.THIS_JDK);
+        Version onJava17 = new Version("release", classPath, Path.of(System.getProperty("release.jdk")), List.of());
+        Version onJava25 = new Version("release", classPath, Version.THIS_JDK, List.of());
         Version today = Version.today(programs);
 
         MixedCluster cluster = new MixedCluster(place);

@@ -39,9 +39,12 @@ final class LanesClient {
 
     /** Runs a client. The arguments are its name, the number of lanes, and the servers. */
     public static void main(String[] arguments) throws IOException {
+        run(PaxosClient.builder(Codec.utf8(), Codec.utf8()), arguments);
+    }
+
+    static void run(PaxosClient.Builder<String, String> builder, String[] arguments) throws IOException {
         try (BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-                PaxosClient<String, String> client = PaxosClient.builder(Codec.utf8(), Codec.utf8())
-                        .servers(Arrays.copyOfRange(arguments, 2, arguments.length))
+                PaxosClient<String, String> client = builder.servers(Arrays.copyOfRange(arguments, 2, arguments.length))
                         .deadline(Duration.ofSeconds(60))
                         .start()) {
             List<LanesClient> lanes = new ArrayList<>();

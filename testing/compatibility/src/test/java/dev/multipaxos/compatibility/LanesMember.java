@@ -27,14 +27,19 @@ final class LanesMember {
     @SuppressWarnings("deprecation") // checks that deprecated API still works
     public static void main(String[] arguments) throws IOException {
         Lanes lanes = new Lanes();
-        try (BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-                PaxosNode<String, String> node = PaxosNode.builder(lanes, Codec.utf8(), Codec.utf8())
+        serve(
+                lanes,
+                PaxosNode.builder(lanes, Codec.utf8(), Codec.utf8())
                         .member(Integer.parseInt(arguments[0]), Membership.of(arguments[1].split(",")))
                         .storage(FileStorage.at(Path.of(arguments[2])).withSegmentBytes(16 << 10))
                         .transport(NettyTransport.tcp())
                         .timing(Timing.defaults().withLease(Timing.defaults().election()))
-                        .retention(new Retention(64 << 10, 32 << 10, 64 << 20))
-                        .start()) {
+                        .retention(new Retention(64 << 10, 32 << 10, 64 << 20)));
+    }
+
+    static void serve(Lanes lanes, PaxosNode.Builder<String, String> builder) throws IOException {
+        try (BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+                PaxosNode<String, String> node = builder.start()) {
             for (String line = in.readLine(); line != null; line = in.readLine()) {
                 System.out.println(answer(line, lanes, node));
             }

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Replays logs of preview 6 with releases of an application that differ only in a proxy, a wrapper or a callback. */
-@Tag("slow")
+@Tag("extended")
 class LayeredUpgradeTest {
 
     private static final String A_SESSION = "[1-9]\\d*;";

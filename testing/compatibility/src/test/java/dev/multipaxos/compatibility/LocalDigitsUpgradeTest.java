@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Starts from the trimmed journal and the snapshots that preview 6 has written under a Persian locale. */
-@Tag("slow")
+@Tag("extended")
 class LocalDigitsUpgradeTest {
     private static final Path PROGRAMS = Version.location(TrimmingMember.class);
 

@@ -36,9 +36,11 @@ final class MixedCluster {
 
     private final Path place;
     private final Map<Integer, ChildProcess> members = new TreeMap<>();
-    private final List<ChildProcess> clients = new ArrayList<>();
+    private final Map<String, ChildProcess> clients = new TreeMap<>();
+    private final Map<String, Long> retiredLanes = new TreeMap<>();
     private String founders = "";
-    private boolean runsServices; // true for ServiceMember and ServiceClient, false for LanesMember and LanesClient
+    private Class<?> memberProgram = LanesMember.class;
+    private Class<?> clientProgram = LanesClient.class;
 
     MixedCluster(Path place) {
         this.place = place;
@@ -54,8 +56,18 @@ final class MixedCluster {
      * ServiceKind#parseFounders}.
      */
     void configureServices(String founders) {
+        configure(founders, ServiceMember.class, ServiceClient.class);
+    }
+
+    /** Sets the initial members, and the programs that members and clients run. */
+    void configure(String founders, Class<?> memberProgram, Class<?> clientProgram) {
         this.founders = founders;
-        runsServices = true;
+        this.memberProgram = memberProgram;
+        this.clientProgram = clientProgram;
+    }
+
+    private boolean runsServices() {
+        return memberProgram == ServiceMember.class;
     }
 
     /** {@return the addresses of a service's initial members, separated by commas} */
@@ -85,13 +97,12 @@ final class MixedCluster {
     }
 
     void start(int id, Version version) {
-        Class<?> program = runsServices ? ServiceMember.class : LanesMember.class;
         members.put(
                 id,
                 launch(
                         version,
                         logFile(id),
-                        program,
+                        memberProgram,
                         Integer.toString(id),
                         founders,
                         directory(id).toString()));
@@ -113,13 +124,23 @@ final class MixedCluster {
 
     void startClient(String name, int lanes, Version version) {
         List<String> arguments = new ArrayList<>(List.of(name, Integer.toString(lanes)));
-        if (runsServices) {
+        if (runsServices()) {
             arguments.add(founders);
         } else {
             Stream.of(founders.split(",")).forEach(member -> arguments.add(member.substring(member.indexOf('=') + 1)));
         }
-        Class<?> program = runsServices ? ServiceClient.class : LanesClient.class;
-        clients.add(launch(version, place.resolve(name + ".log"), program, arguments.toArray(String[]::new)));
+        clients.put(
+                name, launch(version, place.resolve(name + ".log"), clientProgram, arguments.toArray(String[]::new)));
+    }
+
+    /** Ends a client after its last call has succeeded. {@link #stopClientsAndVerify} still checks its commands. */
+    void retireClient(String name) {
+        ChildProcess client = Objects.requireNonNull(clients.get(name));
+        client.ask("stop");
+        retiredLanes.putAll(acknowledged(client));
+        client.closeInput();
+        assertThat(client.awaitExit()).isZero();
+        clients.remove(name);
     }
 
     /** Starts a program that prints one line for each line of its input, and exits when its input ends. */
@@ -133,6 +154,7 @@ final class MixedCluster {
                         "-Djava.io.tmpdir=" + log.getParent(),
                         "-Dorg.slf4j.simpleLogger.showDateTime=true",
                         "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS")
+                .options(version.options())
                 .classPath(version.classPathText())
                 .arguments(arguments)
                 .errorLog(log)
@@ -157,8 +179,8 @@ final class MixedCluster {
     }
 
     private void startBurst() {
-        if (runsServices) {
-            clients.forEach(client -> client.ask("burst"));
+        if (runsServices()) {
+            clients.values().forEach(client -> client.ask("burst"));
         }
     }
 
@@ -173,17 +195,18 @@ final class MixedCluster {
 
     /** Restarts a member while the {@link ServiceClient}s have no request in flight. */
     void replaceWithoutClients(int id, Version version) {
-        clients.forEach(client -> client.ask("suspend"));
+        clients.values().forEach(client -> client.ask("suspend"));
         shutDown(id);
         start(id, version);
         awaitCaughtUp(id);
-        clients.forEach(client -> client.ask("resume"));
+        clients.values().forEach(client -> client.ask("resume"));
     }
 
     /** Stops the clients, and checks that each member has executed exactly the acknowledged commands. */
     void stopClientsAndVerify() {
-        clients.forEach(client -> client.ask("stop"));
+        clients.values().forEach(client -> client.ask("stop"));
         Map<String, Long> acknowledged = acknowledged();
+        acknowledged.putAll(retiredLanes);
         members.forEach((id, member) -> {
             awaitCaughtUp(id);
             String state = member.ask("state");
@@ -193,7 +216,7 @@ final class MixedCluster {
     }
 
     void killAll() {
-        clients.forEach(ChildProcess::kill);
+        clients.values().forEach(ChildProcess::kill);
         members.values().forEach(ChildProcess::kill);
     }
 
@@ -224,12 +247,14 @@ final class MixedCluster {
     /** {@return the last acknowledged number of each lane of each client} */
     Map<String, Long> acknowledged() {
         Map<String, Long> all = new TreeMap<>();
-        for (ChildProcess client : clients) {
-            String text = client.ask("how far?");
-            assertThat(text).doesNotContain("Exception");
-            all.putAll(lanes(text));
-        }
+        clients.values().forEach(client -> all.putAll(acknowledged(client)));
         return all;
+    }
+
+    private static Map<String, Long> acknowledged(ChildProcess client) {
+        String text = client.ask("how far?");
+        assertThat(text).doesNotContain("Exception");
+        return lanes(text);
     }
 
     private static boolean isBehind(Map<String, Long> lanes, Map<String, Long> goal) {
@@ -239,7 +264,7 @@ final class MixedCluster {
     /** Waits until every lane of every client has made progress. */
     void awaitMore() {
         Map<String, Long> goal = acknowledged();
-        goal.replaceAll((lane, number) -> number + (runsServices ? ServiceClient.BURST_WRITES : MORE));
+        goal.replaceAll((lane, number) -> number + (runsServices() ? ServiceClient.BURST_WRITES : MORE));
         startBurst();
         await("acknowledgements up to " + goal).atMost(TIMEOUT).until(() -> !isBehind(acknowledged(), goal));
     }

@@ -12,8 +12,6 @@ import japicmp.model.AccessModifier;
 import japicmp.model.JApiBehavior;
 import japicmp.model.JApiClass;
 import japicmp.model.JApiCompatibility;
-import japicmp.model.JApiCompatibilityChange;
-import japicmp.model.JApiMethod;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.module.ModuleDescriptor;
@@ -25,15 +23,17 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.Deflater;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import javassist.CtClass;
+import javassist.CtMethod;
 import javassist.Modifier;
 import javassist.NotFoundException;
 import org.junit.jupiter.api.Tag;
@@ -46,6 +46,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * those versions are in {@code src/test/earlier}. The guarantee does not cover exhaustive switches or record patterns
  * over types that later versions may extend.
  */
+@Tag("slow")
 class PublicApiTest {
 
     private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
@@ -58,7 +59,7 @@ class PublicApiTest {
     /** The published modules that were added after the latest release, and so have no earlier API. */
     private static final Set<String> NOT_YET_RELEASED = Set.of();
 
-    /** The methods whose parameters were types of Jackson 2, and are now the same types of Jackson 3. */
+    /** The only breaks, which the changelog lists: parameters that were types of Jackson 2 are now those of Jackson 3. */
     private static final Set<String> TOOK_JACKSON_2 = Set.of(
             "dev.multipaxos.codecs.Json.codec(com.fasterxml.jackson.core.type.TypeReference)",
             "dev.multipaxos.codecs.Json.codec(com.fasterxml.jackson.core.type.TypeReference,java.util.function.Consumer)",
@@ -121,7 +122,6 @@ class PublicApiTest {
     }
 
     @Test
-    @Tag("slow")
     void the_shaded_jar_still_has_the_public_api_of_the_previous_release() throws IOException {
         assertAvailableInShadedJar(previous());
     }
@@ -146,7 +146,7 @@ class PublicApiTest {
         }
     }
 
-    private static void assertCompatible(Path version, List<Path> jars, List<JApiCmpArchive> now) {
+    private static void assertCompatible(Path version, List<Path> jars, List<JApiCmpArchive> now) throws IOException {
         Set<String> exported = new HashSet<>();
         List<JApiCmpArchive> then = new ArrayList<>();
         for (Path jar : jars) {
@@ -166,12 +166,15 @@ class PublicApiTest {
                         .map(CtClass::getPackageName))
                 .as("the compared packages")
                 .containsAll(exported);
-        assertThat(breaks(compared, JApiCompatibilityChange::isBinaryCompatible))
-                .as("binary incompatibilities with %s", version.getFileName())
-                .isEmpty();
-        assertThat(breaks(compared, JApiCompatibilityChange::isSourceCompatible))
-                .as("source incompatibilities with %s", version.getFileName())
-                .isEmpty();
+        Map<String, List<String>> breaks = breaks(compared, version.equals(previous()));
+        assertThat(breaks.keySet())
+                .as("the incompatibilities with %s: %s", version.getFileName(), breaks)
+                .containsExactlyInAnyOrderElementsOf(compared.stream()
+                        .flatMap(type -> type.getMethods().stream())
+                        .flatMap(method -> method.getOldMethod().stream())
+                        .map(CtMethod::getLongName)
+                        .filter(TOOK_JACKSON_2::contains)
+                        .toList());
     }
 
     @Test
@@ -246,37 +249,33 @@ class PublicApiTest {
         return new JApiCmpArchive(bytes.toByteArray(), module, "today");
     }
 
-    private static List<String> breaks(List<JApiClass> compared, Predicate<JApiCompatibilityChange> compatible) {
-        List<String> breaks = new ArrayList<>();
+    /** {@return the changes that break sources or binaries, by the type or member that they concern} */
+    private static Map<String, List<String>> breaks(List<JApiClass> compared, boolean isPreviousRelease) {
+        Map<String, List<String>> breaks = new TreeMap<>();
         for (JApiClass type : compared) {
             String name = type.getFullyQualifiedName();
             if (wasNestedInHiddenInterface(type)) {
                 continue;
             }
-            note(breaks, name, compatible, type);
-            Optional<String> superclass = type.getSuperclass().getOldSuperclassName();
-            if (!superclass.equals(RECORD)) { // a record may become a class, which is easier to extend
-                note(breaks, name + ", its superclass", compatible, type.getSuperclass());
+            note(breaks, name, type);
+            // Some records of the previews have become classes, which are easier to extend.
+            if (isPreviousRelease
+                    || !type.getSuperclass().getOldSuperclassName().equals(RECORD)) {
+                note(breaks, name + ", its superclass", type.getSuperclass());
             }
             type.getInterfaces()
-                    .forEach(each ->
-                            note(breaks, name + " implements " + each.getFullyQualifiedName(), compatible, each));
-            type.getFields().forEach(each -> note(breaks, name + "." + each.getName(), compatible, each));
+                    .forEach(each -> note(breaks, name + " implements " + each.getFullyQualifiedName(), each));
+            type.getFields().forEach(each -> note(breaks, name + "." + each.getName(), each));
             type.getConstructors().stream()
                     .filter(each -> !wasPackagePrivate(each))
-                    .forEach(each -> noteBehavior(breaks, name, compatible, each));
-            type.getMethods().stream().filter(each -> !tookJackson2(each)).forEach(each -> {
-                noteBehavior(breaks, name, compatible, each);
-                note(breaks, name + "." + each.getName() + ", its result", compatible, each.getReturnType());
+                    .forEach(each -> noteBehavior(breaks, name + ", a constructor", each));
+            type.getMethods().forEach(each -> {
+                String method = each.getOldMethod().map(CtMethod::getLongName).orElse(name + "." + each.getName());
+                noteBehavior(breaks, method, each);
+                note(breaks, method + ", its result", each.getReturnType());
             });
         }
         return breaks;
-    }
-
-    private static boolean tookJackson2(JApiMethod method) {
-        return method.getOldMethod()
-                .filter(old -> TOOK_JACKSON_2.contains(old.getLongName()))
-                .isPresent();
     }
 
     /** japicmp also reports package-private constructors, which no application could call. */
@@ -298,22 +297,16 @@ class PublicApiTest {
         }
     }
 
-    private static void noteBehavior(
-            List<String> breaks, String type, Predicate<JApiCompatibilityChange> compatible, JApiBehavior behavior) {
-        String name = type + "." + behavior.getName();
-        note(breaks, name, compatible, behavior);
-        behavior.getParameters()
-                .forEach(each -> note(breaks, name + ", a parameter " + each.getType(), compatible, each));
+    private static void noteBehavior(Map<String, List<String>> breaks, String what, JApiBehavior behavior) {
+        note(breaks, what, behavior);
+        behavior.getParameters().forEach(each -> note(breaks, what, each));
     }
 
-    private static void note(
-            List<String> breaks,
-            String what,
-            Predicate<JApiCompatibilityChange> compatible,
-            JApiCompatibility compared) {
+    private static void note(Map<String, List<String>> breaks, String what, JApiCompatibility compared) {
         compared.getCompatibilityChanges().stream()
-                .filter(compatible.negate())
-                .forEach(change -> breaks.add(what + ": " + change.getType()));
+                .filter(change -> !change.isBinaryCompatible() || !change.isSourceCompatible())
+                .forEach(change -> breaks.computeIfAbsent(what, _ -> new ArrayList<>())
+                        .add(change.getType().name()));
     }
 
     private static Path directory(String module) {

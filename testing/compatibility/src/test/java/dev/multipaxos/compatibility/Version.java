@@ -26,8 +26,10 @@ import javax.tools.ToolProvider;
  * A version of the library, as a class path for the test programs. The class path contains the library's jars, the
  * library's dependencies and the test programs. The programs are compiled for an earlier version, but they can run with
  * any version.
+ *
+ * @param options the JVM options that configure a program
  */
-record Version(String name, List<Path> classPath, Path jdk) {
+record Version(String name, List<Path> classPath, Path jdk, List<String> options) {
 
     static final Path THIS_JDK = Path.of(System.getProperty("java.home"));
     static final Path EARLIER = Path.of("src/test/earlier");
@@ -114,7 +116,7 @@ record Version(String name, List<Path> classPath, Path jdk) {
     static Path directory(String name) {
         Path directory = EARLIER.resolve(name);
         assertThat(directory.resolve("paxos-core.jar"))
-                .withFailMessage("the jars of %s are missing: run bin/earlier-version", name)
+                .withFailMessage("the jars of %s are missing: run bin/earlier-version %s", name, name)
                 .isRegularFile();
         return directory;
     }
@@ -137,7 +139,15 @@ record Version(String name, List<Path> classPath, Path jdk) {
                 .map(Path::of)
                 .filter(part -> !own.contains(part.toAbsolutePath()))
                 .forEach(all::add);
-        return new Version(name, all.stream().map(Path::toAbsolutePath).toList(), THIS_JDK);
+        return new Version(name, all.stream().map(Path::toAbsolutePath).toList(), THIS_JDK, List.of());
+    }
+
+    Version withOptions(String... more) {
+        return new Version(
+                name,
+                classPath,
+                jdk,
+                Stream.concat(options.stream(), Stream.of(more)).toList());
     }
 
     private static List<Path> library() {
