@@ -152,6 +152,8 @@ final class MixedCluster {
                         "-Xmx200m",
                         // A killed process leaves the native libraries of SQLite and RocksDB in this directory.
                         "-Djava.io.tmpdir=" + log.getParent(),
+                        // The level with which a cluster is founded is no upgrade, so it is logged only as a detail.
+                        "-Dorg.slf4j.simpleLogger.log.dev.multipaxos.runtime.membership.FeatureLevelMonitor=debug",
                         "-Dorg.slf4j.simpleLogger.showDateTime=true",
                         "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS")
                 .options(version.options())

@@ -4,7 +4,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.transport.netty.PaxosClient;
 import java.io.IOException;
 
-/** A {@link LanesClient} with the credentials of the application "billing", and the {@link Protection} of its process. */
+/** A {@link LanesClient} with the credentials of "billing", and the {@link Protection} of its process. */
 final class ProtectedClient {
 
     private ProtectedClient() {}

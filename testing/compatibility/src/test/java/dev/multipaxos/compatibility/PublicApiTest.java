@@ -59,7 +59,7 @@ class PublicApiTest {
     /** The published modules that were added after the latest release, and so have no earlier API. */
     private static final Set<String> NOT_YET_RELEASED = Set.of();
 
-    /** The only breaks, which the changelog lists: parameters that were types of Jackson 2 are now those of Jackson 3. */
+    /** The breaks that the changelog lists: these methods took types of Jackson 2, and take those of Jackson 3. */
     private static final Set<String> TOOK_JACKSON_2 = Set.of(
             "dev.multipaxos.codecs.Json.codec(com.fasterxml.jackson.core.type.TypeReference)",
             "dev.multipaxos.codecs.Json.codec(com.fasterxml.jackson.core.type.TypeReference,java.util.function.Consumer)",

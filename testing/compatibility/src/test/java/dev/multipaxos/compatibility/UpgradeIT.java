@@ -135,7 +135,7 @@ class UpgradeIT {
             cluster.replace(1, today(version));
         }
         cluster.replace(3, today(version));
-        // If the earlier version has that level too, an upgraded leader raises it before member 3 is upgraded.
+        // If the earlier version has that level too, it is in force before member 3 is upgraded.
         int reporter = Version.allowsRollback(version) ? 1 : 3;
         await().atMost(TIMEOUT).until(() -> cluster.log(reporter).contains("feature level 13; a downgrade"));
         if (Version.allowsRollback(version)) {
