@@ -1,5 +1,6 @@
 package dev.multipaxos.operator.backup;
 
+import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.operator.backup.HostPositions.Replica;
 import dev.multipaxos.operator.remote.AdminClient;
@@ -302,6 +303,11 @@ final class GroupCursor {
     /** {@return why the last attempt failed; empty if it succeeded} */
     String problem() {
         return problem;
+    }
+
+    /** {@return whether every replica was tried, and the last one has denied the request} */
+    boolean isDenied() {
+        return failures >= replicas.size() && RefusalTexts.isDenial(problem);
     }
 
     /** {@return whether every replica was tried, and all attempts have failed for longer than the timeout} */

@@ -185,6 +185,9 @@ public final class HostBackupTask implements BackupWriter {
     }
 
     private void checkProgress(HostCopier copier) {
+        if (copier.catalog().isDenied()) {
+            throw new PaxosException.Unavailable(copier.catalog().problem());
+        }
         List<GroupCursor> groups = copier.groups();
         for (GroupCursor group : groups) {
             if (group.restarts() >= RESTARTS_MAX) {

@@ -59,8 +59,9 @@ class PublicApiTest {
     /** The published modules that were added after the latest release, and so have no earlier API. */
     private static final Set<String> NOT_YET_RELEASED = Set.of();
 
-    /** The breaks that the changelog lists: these methods took types of Jackson 2, and take those of Jackson 3. */
-    private static final Set<String> TOOK_JACKSON_2 = Set.of(
+    /** The breaks that the changelog lists: a warning that is gone, and the methods that took types of Jackson 2. */
+    private static final Set<String> LISTED_BREAKS = Set.of(
+ "dev.multipaxos.NodeHealth$Reason.STORE_UNENCRYPTED",
             "dev.multipaxos.codecs.Json.codec(com.fasterxml.jackson.core.type.TypeReference)",
             "dev.multipaxos.codecs.Json.codec(com.fasterxml.jackson.core.type.TypeReference,java.util.function.Consumer)",
             "dev.multipaxos.codecs.Json.codec(java.lang.Class,java.util.function.Consumer)");
@@ -170,11 +171,13 @@ class PublicApiTest {
         assertThat(breaks.keySet())
                 .as("the incompatibilities with %s: %s", version.getFileName(), breaks)
                 .containsExactlyInAnyOrderElementsOf(compared.stream()
-                        .flatMap(type -> type.getMethods().stream())
-                        .flatMap(method -> method.getOldMethod().stream())
-                        .map(CtMethod::getLongName)
-                        .filter(TOOK_JACKSON_2::contains)
-                        .toList());
+                        .flatMap(PublicApiTest::oldMembers).filter(LISTED_BREAKS::contains).toList());
+    }
+
+    private static Stream<String> oldMembers(JApiClass type) {
+        return Stream.concat(
+                type.getMethods().stream().flatMap(method -> method.getOldMethod().stream()).map(CtMethod::getLongName),
+                type.getFields().stream().filter(field -> field.getOldFieldOptional().isPresent()).map(field -> type.getFullyQualifiedName() + "." + field.getName()));
     }
 
     @Test

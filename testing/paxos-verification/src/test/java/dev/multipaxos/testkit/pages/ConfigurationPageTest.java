@@ -44,6 +44,7 @@ class ConfigurationPageTest {
             Map.entry("join", List.of("joinConfig")),
             Map.entry("cluster", List.of("joinConfig")),
             Map.entry("listener", List.of("listeners")),
+            Map.entry("insecure", List.of("isInsecure")),
             Map.entry("withQuorums", List.of("phase1", "phase2")),
             Map.entry("withZones", List.of("zones")),
             Map.entry("withReconnect", List.of("reconnectMin", "reconnectMax")),
@@ -65,6 +66,7 @@ class ConfigurationPageTest {
             Map.entry("tls", "none"),
             Map.entry("cluster", "none"),
             Map.entry("zone", "none"),
+            Map.entry("withOperators", "none"),
             Map.entry("withMembers", "none"),
             Map.entry("withClients", "none"));
 

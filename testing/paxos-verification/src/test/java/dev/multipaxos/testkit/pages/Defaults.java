@@ -80,8 +80,11 @@ final class Defaults {
             String names = found("Tls", " accepted = AcceptedNames\\.(.+?);");
             return List.of(names.equals("NONE") ? UNSET : names);
         }
-        String field = setting.substring(4, 5).toLowerCase(Locale.ROOT) + setting.substring(5);
-        return List.of(found("Tls", " " + field + " = (\\w+);"));
+        if (setting.equals("withOperators")) {
+            String names = found("Tls", " policy = new TlsPolicy\\(\\w+, (.+?)\\);");
+            return List.of(names.equals("Set.of()") ? UNSET : names);
+        }
+        return List.of(found("Tls", " policy = new TlsPolicy\\((\\w+),"));
     }
 
     private static String found(Class<?> type, String pattern) throws IOException {

@@ -194,7 +194,7 @@ final class FlowMutants {
                                 "server/InboundConnections",
                                 "RELAY_HIDES_CALLER",
                                 "the authorizer does not see the name of a relayed client",
-                                "new Caller(client.name(), authorizer)",
+                                "new Caller(name, authorizer)",
                                 "new Caller(\"\", authorizer)")
                         .foundBy(RELAYS + "the_requested_member_sees_the_original_client_and_its_frames_in_order"),
                 Mutant.netty(
