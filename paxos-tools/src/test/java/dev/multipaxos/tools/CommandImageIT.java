@@ -1,9 +1,7 @@
 package dev.multipaxos.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.multipaxos.fixtures.CertificateAuthority;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.ContainerImage;
 import dev.multipaxos.transport.netty.NettyOptions;
@@ -26,13 +24,10 @@ import org.junit.jupiter.api.io.TempDir;
 class CommandImageIT {
 
     @Test
-    void the_command_queries_a_member_without_privileges_with_the_certificate_of_the_pod(@TempDir Path root)
+    void the_command_queries_a_member_without_privileges_with_the_secret_of_the_pod(@TempDir Path root)
             throws IOException {
-        assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is needed to make certificates");
         ContainerImage image = new ContainerImage(root, "paxos-tools");
-        Tls tls = Tls.pem(root.resolve("tls/tls.crt"), root.resolve("tls/tls.key"), root.resolve("tls/ca.crt"))
-                .withMembers("member.counter")
-                .withClients("*.client.counter");
+        Tls tls = Tls.secret(ContainerImage.SECRET);
         try (Cluster cluster = new Cluster(1).overTcp()) {
             // The new JVM loads classes during its handshake, which takes seconds on a busy machine.
             NettyOptions patient = NettyOptions.defaults().withHandshakeDeadline(Cluster.LONG);

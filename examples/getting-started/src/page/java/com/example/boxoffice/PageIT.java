@@ -151,7 +151,7 @@ class PageIT {
             libraries = jars.map(Path::toString).collect(Collectors.joining(File.pathSeparator));
         }
         List<String> arguments =
-                new ArrayList<>(List.of("-cp", libraries, "-d", classes.toString(), "--release", "17"));
+                new ArrayList<>(List.of("-cp", libraries, "-d", classes.toString(), "--release", "25"));
         try (Stream<Path> files = Files.list(sources)) {
             files.forEach(file -> arguments.add(file.toString()));
         }

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.multipaxos.Codec;
-import dev.multipaxos.Membership;
 import dev.multipaxos.NodeListener;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosException;
@@ -28,9 +27,6 @@ import java.util.concurrent.Executors;
  * A member of a replicated counter that is meant to run under a service manager or Kubernetes. It reads its
  * configuration from environment variables, serves health probes over HTTP, and shuts down on SIGTERM. {@code
  * docs/guide/containers.md} lists the variables.
- *
- * <p>Without the variable {@code CLUSTER}, the member uses a fixed id. {@code MEMBERS} is then a list such as {@code
- * 1=counter-0.counter:7001,…}, and {@code POD_NAME} selects this member from it: {@code counter-0} is member 1.
  */
 public final class CounterMember {
     private final PaxosNode<Long, Long> node;
@@ -48,19 +44,14 @@ public final class CounterMember {
     public static void main(String[] args) throws IOException {
         System.setProperty("kv.log", "INFO"); // logback.xml reads this, so set it before any logging.
         HttpServer http = HttpServer.create(address(variable("HTTP")), 0);
-        PaxosNode.Builder<Long, Long> builder = PaxosNode.builder(new HelloCounter(), Codec.int64(), Codec.int64());
-        if (isSet("CLUSTER")) {
-            builder.cluster(variable("CLUSTER"), List.of(values("ADDRESSES")), variable("OWN_ADDRESS"));
-        } else {
-            useFixedId(builder);
-        }
+        PaxosNode.Builder<Long, Long> builder = PaxosNode.builder(new HelloCounter(), Codec.int64(), Codec.int64())
+                .cluster(variable("CLUSTER"), List.of(variable("ADDRESSES").split(",")), variable("OWN_ADDRESS"));
         if (isSet("MARKER")) {
             builder.requireMarker(Path.of(variable("DATA"), variable("MARKER")));
         }
-        PaxosNode<Long, Long> node = builder.allowBootstrap(!isSet("NO_BOOTSTRAP"))
-                .bind(variable("LISTEN")) // the pod's own name may not resolve yet
+        PaxosNode<Long, Long> node = builder.bind(variable("LISTEN")) // the pod's own name may not resolve yet
                 .storage(storage())
-                .transport(transport())
+                .transport(NettyTransport.tls(Tls.secret(variable("PAXOS_SECRET"))))
                 .listener(new NodeListener() {
                     @Override
                     public void stopped(Throwable cause) {
@@ -72,36 +63,13 @@ public final class CounterMember {
         new CounterMember(node).serve(http);
     }
 
-    private static void useFixedId(PaxosNode.Builder<Long, Long> builder) {
-        if (!isSet("MEMBERS")) {
-            throw new IllegalArgumentException("set the environment variables CLUSTER, ADDRESSES and OWN_ADDRESS");
-        }
-        String pod = variable("POD_NAME");
-        int id = Integer.parseInt(pod.substring(pod.lastIndexOf('-') + 1)) + 1; // member ids start at 1
-        builder.member(id, Membership.of(values("MEMBERS")));
-    }
-
     private static FileStorage storage() {
         FileStorage storage = FileStorage.at(Path.of(variable("DATA")));
         return isSet("SEGMENT_BYTES") ? storage.withSegmentBytes(Integer.parseInt(variable("SEGMENT_BYTES"))) : storage;
     }
 
-    private static NettyTransport transport() {
-        if (!isSet("TLS_DIRECTORY") && !isSet("TLS_MEMBERS") && !isSet("TLS_CLIENTS")) {
-            return NettyTransport.tcp();
-        }
-        Path files = Path.of(variable("TLS_DIRECTORY"));
-        Tls tls = Tls.pem(files.resolve("tls.crt"), files.resolve("tls.key"), files.resolve("ca.crt"))
-                .withMembers(values("TLS_MEMBERS"));
-        return NettyTransport.tls(isSet("TLS_CLIENTS") ? tls.withClients(values("TLS_CLIENTS")) : tls);
-    }
-
     private static boolean isSet(String name) {
         return System.getenv(name) != null;
-    }
-
-    private static String[] values(String name) {
-        return variable(name).split(",");
     }
 
     private static String variable(String name) {

@@ -3,10 +3,13 @@ package dev.multipaxos.examples.kv;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.transport.netty.PaxosClient;
+import dev.multipaxos.transport.netty.Tls;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The connection options that all client commands share, with helpers that send requests. */
@@ -28,6 +31,13 @@ final class Connection {
             description = "How long to wait for a response (default: ${DEFAULT-VALUE}).")
     private double timeoutSeconds;
 
+    @Option(
+            names = "--token-file",
+            paramLabel = "FILE",
+            description = "The output of 'paxos token', if the servers have a secret. Changing the members needs an"
+                    + " operator's token.")
+    private @Nullable Path tokenFile;
+
     List<String> servers() {
         return servers;
     }
@@ -37,9 +47,12 @@ final class Connection {
         if (!(timeoutSeconds >= 0.001 && timeoutSeconds <= 86_400)) {
             throw new CommandFailed(Kv.USAGE, "--timeout " + timeoutSeconds + " must be 0.001 to 86400 seconds");
         }
+        PaxosClient.Builder<KvCommand, KvAnswer> builder = PaxosClient.builder(KvCodec.commands(), KvCodec.answers());
+        if (tokenFile != null) {
+            builder.tls(TlsFile.read("--token-file", tokenFile, Tls::token));
+        }
         try {
-            return PaxosClient.builder(KvCodec.commands(), KvCodec.answers())
-                    .servers(addresses.toArray(String[]::new))
+            return builder.servers(addresses.toArray(String[]::new))
                     .deadline(Duration.ofMillis(Math.round(timeoutSeconds * 1_000)))
                     .start();
         } catch (PaxosException.InvalidConfiguration | IllegalArgumentException e) {

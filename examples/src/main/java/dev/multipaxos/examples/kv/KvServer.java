@@ -11,6 +11,7 @@ import dev.multipaxos.Timing;
 import dev.multipaxos.live.LivePage;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
+import dev.multipaxos.transport.netty.Tls;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -28,7 +29,16 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /** Runs one member of the store until the process is terminated. */
-@Command(name = "server", description = "Runs one member of the store in the foreground.", sortOptions = false)
+@Command(
+        name = "server",
+        description = "Runs one member of the store in the foreground.",
+        sortOptions = false,
+        footer = {
+            "",
+            "On separate machines, start each server like this, and then run 'paxos init' once:",
+            "  kv server --cluster db1:7001,db2:7001,db3:7001 --address db1:7001 \\",
+            "      --secret-file secret --data /var/lib/kv"
+        })
 @SuppressWarnings("NullAway.Init") // picocli sets the fields.
 final class KvServer implements Callable<Integer> {
 
@@ -42,8 +52,16 @@ final class KvServer implements Callable<Integer> {
             names = "--members",
             split = ",",
             paramLabel = "ID=HOST:PORT",
-            description = "All initial members, including this one. The list must be the same on each of them.")
+            description = "All initial members, including this one. The list must be the same on each of them."
+                    + " A new store with this option must be on loopback addresses.")
     private List<String> members = List.of();
+
+    @Option(
+            names = "--cluster",
+            split = ",",
+            paramLabel = "HOST:PORT",
+            description = "Instead of --id and --members: the addresses of all servers, which then choose their ids.")
+    private List<String> cluster = List.of();
 
     @Option(
             names = "--join",
@@ -56,8 +74,14 @@ final class KvServer implements Callable<Integer> {
     @Option(
             names = "--address",
             paramLabel = "HOST:PORT",
-            description = "With --join: the address at which the other servers reach this one.")
+            description = "With --cluster or --join: the address at which the other servers reach this one.")
     private @Nullable String address;
+
+    @Option(
+            names = "--secret-file",
+            paramLabel = "FILE",
+            description = "The secret that all servers share. Addresses other than loopback need it.")
+    private @Nullable Path secretFile;
 
     @Option(names = "--data", required = true, paramLabel = "DIR", description = "Where the member keeps its journal.")
     private Path data;
@@ -125,10 +149,13 @@ final class KvServer implements Callable<Integer> {
         id = node.status().node(); // A joining server may have been assigned an id.
         running.set(node);
         Runtime.getRuntime().addShutdownHook(new Thread(node::close, "kv-shutdown"));
+        int port = node.status().port();
         spec.commandLine()
                 .getOut()
                 .println(
-                        "kv server " + id + " is ready on port " + node.status().port());
+                        id == 0
+                                ? "kv server is waiting for its cluster on port " + port
+                                : "kv server " + id + " is ready on port " + port);
         openPage(node);
         if (endWithInput) {
             Thread watch = new Thread(this::awaitEndOfInput, "kv-input");
@@ -143,7 +170,7 @@ final class KvServer implements Callable<Integer> {
         node.close();
         Throwable cause = failure.get();
         if (cause != null) {
-            throw new CommandFailed(Kv.FAILED, "server " + id + " has stopped: " + cause.getMessage());
+            throw new CommandFailed(Kv.FAILED, name() + " has stopped: " + cause.getMessage());
         }
         return Kv.OK;
     }
@@ -165,15 +192,18 @@ final class KvServer implements Callable<Integer> {
         }
     }
 
-    /** Validates the options and returns the initial members, or null if this server joins a running store. */
+    /** Validates the options and returns the initial members, or null without {@code --members}. */
     private @Nullable Membership checkedMembership() {
         List<String> problems = new ArrayList<>();
-        Membership membership = join.isEmpty() ? founders(problems) : null;
+        Membership membership = join.isEmpty() && cluster.isEmpty() ? founders(problems) : null;
+        if (!cluster.isEmpty() && (id != 0 || !members.isEmpty() || !join.isEmpty() || address == null)) {
+            problems.add("--cluster needs --address, and excludes --id, --members and --join");
+        }
         if (!join.isEmpty() && !members.isEmpty()) {
             problems.add("--members and --join are mutually exclusive: --members bootstraps a new store, and"
                     + " --join joins a running one");
         }
-        if (join.isEmpty() != (address == null)) {
+        if (cluster.isEmpty() && join.isEmpty() != (address == null)) {
             problems.add("--join and --address must be used together");
         }
         if (Files.exists(data) && !Files.isDirectory(data)) {
@@ -218,7 +248,10 @@ final class KvServer implements Callable<Integer> {
         PaxosNode.Builder<KvCommand, KvAnswer> builder = PaxosNode.builder(
                         new KvStateMachine(this::self), KvCodec.commands(), KvCodec.answers())
                 .storage(FileStorage.at(data).withSegmentBytes(segmentMib << 20))
-                .transport(NettyTransport.tcp())
+                .transport(
+                        secretFile == null
+                                ? NettyTransport.tcp()
+                                : NettyTransport.tls(TlsFile.read("--secret-file", secretFile, Tls::secret)))
                 .retention(Retention.defaults()
                         .withSnapshotEveryBytes(snapshotEveryMib << 20)
                         .withKeepBytes(keepMib << 20)
@@ -235,6 +268,8 @@ final class KvServer implements Callable<Integer> {
                 });
         if (membership != null) {
             builder.member(id, membership);
+        } else if (!cluster.isEmpty()) {
+            builder.cluster("kv", cluster, Objects.requireNonNull(address));
         } else {
             builder.join(new Member(id, Objects.requireNonNull(address)), join.toArray(String[]::new));
         }
@@ -266,7 +301,7 @@ final class KvServer implements Callable<Integer> {
         }
         NodeStatus status = node.status();
         return new KvAnswer.Member(
-                id, status.isLeader(), status.leader(), status.log().executedSlot());
+                status.node(), status.isLeader(), status.leader(), status.log().executedSlot());
     }
 
     private void awaitEndOfInput() {

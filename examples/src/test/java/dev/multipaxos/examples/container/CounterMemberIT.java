@@ -4,7 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.multipaxos.examples.kv.demo.ServerProcess;
+import dev.multipaxos.fixtures.PersistentDirectory;
 import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.operator.Operator;
+import dev.multipaxos.transport.netty.NettyTransport;
+import dev.multipaxos.transport.netty.Tls;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -15,7 +19,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -27,8 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Imitates Kubernetes with plain processes. A hosts file takes the place of DNS. The members start together, before
- * their host names can be resolved. Later, a member is stopped with SIGTERM and restarts at another address, with its
- * existing volume.
+ * their host names can be resolved, and wait for {@code paxos init}. Later, one member restarts at another address with
+ * its existing volume, and another one with an empty volume.
  */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs the loopback addresses 127.0.1.x, and signals")
 @Tag("extended")
@@ -43,11 +46,12 @@ class CounterMemberIT {
     private final String[] hosts = {"127.0.1.1", "127.0.1.2", "127.0.1.3"}; // loopback addresses
     private final List<ServerProcess> pods = new ArrayList<>();
 
-    @TempDir
+    @TempDir(factory = PersistentDirectory.class)
     private Path directory;
 
     @BeforeEach
     void describe() throws IOException {
+        PersistentDirectory.assumeAvailable();
         Files.createFile(names());
         Files.writeString(
                 directory.resolve("security"), "networkaddress.cache.ttl=1\nnetworkaddress.cache.negative.ttl=1\n");
@@ -82,6 +86,10 @@ class CounterMemberIT {
                 .until(() -> pods.get(0).output().contains("its name cannot be resolved"));
 
         publishNames();
+        await("the members wait for init")
+                .atMost(TIMEOUT)
+                .until(() -> httpGet(0, "ready").body().contains("paxos init"));
+        init();
         IntStream.range(0, MEMBERS).forEach(pod -> awaitCode(pod, "whole", 200));
         assertThat(httpGet(0, "add").body()).isEqualTo("1\n");
 
@@ -102,18 +110,23 @@ class CounterMemberIT {
 
         emptyVolume(0);
         start(0);
-        await("the member with the empty volume is refused")
-                .atMost(TIMEOUT)
-                .until(() -> pods.get(0).output().contains("node 1 has lost its data"));
-        await("the refused member exits")
-                .atMost(TIMEOUT)
-                .until(() -> !pods.get(0).isAlive());
+        IntStream.range(0, MEMBERS).forEach(pod -> awaitCode(pod, "whole", 200));
+        assertThat(httpGet(0, "add").body()).isEqualTo("4\n");
 
+        pods.get(0).kill();
         pods.get(1).kill();
         awaitCode(2, "ready", 503);
         assertThat(httpGet(2, "live").statusCode())
                 .as("a member without a quorum stays live, because a restart would not help")
                 .isEqualTo(200);
+    }
+
+    /** Like {@code localhost} in a pod, the address of this call is not one of the listed addresses. */
+    private void init() throws IOException {
+        try (Operator operator = Operator.start(NettyTransport.tls(Tls.secret(Pod.SECRET)))) {
+            assertThat(operator.withTimeouts(TIMEOUT, TIMEOUT).init(List.of(hosts[0] + ":" + ports.get(0))))
+                    .isTrue();
+        }
     }
 
     private void emptyVolume(int pod) throws IOException {
@@ -133,14 +146,16 @@ class CounterMemberIT {
     }
 
     private void start(int pod) {
-        String members = IntStream.range(0, MEMBERS)
-                .mapToObj(one -> (one + 1) + "=counter-" + one + ".counter:" + ports.get(one))
-                .collect(Collectors.joining(","));
+        List<String> addresses = IntStream.range(0, MEMBERS)
+                .mapToObj(one -> "counter-" + one + ".counter:" + ports.get(one))
+                .toList();
         pods.get(pod)
                 .startUnder(List.of(
                         "env",
-                        "POD_NAME=counter-" + pod,
-                        "MEMBERS=" + members,
+                        "CLUSTER=counter",
+                        "ADDRESSES=" + String.join(",", addresses),
+                        "OWN_ADDRESS=" + addresses.get(pod),
+                        "PAXOS_SECRET=" + Pod.SECRET,
                         "LISTEN=" + hosts[pod] + ":" + ports.get(pod),
                         "HTTP=127.0.0.1:" + ports.get(MEMBERS + pod),
                         "DATA=" + directory.resolve("data-" + pod)));

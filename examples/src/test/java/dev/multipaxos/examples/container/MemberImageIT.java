@@ -3,9 +3,7 @@ package dev.multipaxos.examples.container;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.multipaxos.fixtures.CertificateAuthority;
 import dev.multipaxos.fixtures.ChildProcess;
 import dev.multipaxos.fixtures.ContainerImage;
 import dev.multipaxos.fixtures.Ports;
@@ -29,7 +27,6 @@ class MemberImageIT {
 
     @Test
     void the_member_serves_without_privileges_on_a_read_only_root(@TempDir Path root) throws IOException {
-        assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is needed to make certificates");
         ContainerImage image = new ContainerImage(root, "examples");
         List<String> addresses = Ports.freeAddresses(2);
         String own = addresses.get(0);

@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link CounterMember} process with a stable address and a volume. It runs from the packaged jar, because class-data
- * sharing does not support directories on the class path. Only the test's thread uses a pod.
+ * sharing does not support directories on the class path. It listens on a host name, so it is not local, although the
+ * name stands for 127.0.0.1. Only the test's thread uses a pod.
  */
 final class Pod {
     static final Duration TIMEOUT = Duration.ofMinutes(2);
-    static final String MEMBER_NAMES = "counter-*.counter";
-    static final String CLIENT_NAME = "writer.clients";
+    static final String SECRET = "the-secret-of-the-pods-in-this-test";
 
     private static final Path JAR = Path.of("target", "examples.jar").toAbsolutePath();
     private static final int TERMINATED = 128 + 15; // exit code after SIGTERM
@@ -41,7 +41,6 @@ final class Pod {
     private final String sharingOption;
     private volatile @Nullable ChildProcess process; // null while the pod is meant to be down
 
-    /** Configures a pod whose directory already contains the TLS files. */
     Pod(Path directory, String address, String httpAddress, String sharingOption) {
         this.directory = directory;
         this.address = address;
@@ -60,10 +59,11 @@ final class Pod {
     void start(List<String> addresses) throws IOException {
         report("starts");
         Files.createDirectories(volume());
+        Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 pod\n");
         process = Launcher.java(CounterMember.class)
                 .options(Launcher.SHORT_RUN)
                 .options(Launcher.NO_VERIFICATION)
-                .options("-Xmx128m", "-XX:-UsePerfData", sharingOption)
+                .options("-Xmx128m", "-XX:-UsePerfData", "-Djdk.net.hosts.file=" + hosts, sharingOption)
                 .classPath(JAR.toString())
                 .directory(directory)
                 .environment(variables -> configure(variables, addresses))
@@ -76,13 +76,11 @@ final class Pod {
         variables.put("CLUSTER", "counter");
         variables.put("ADDRESSES", String.join(",", addresses));
         variables.put("OWN_ADDRESS", address);
-        variables.put("LISTEN", address);
+        variables.put("LISTEN", address.replace("127.0.0.1", "pod"));
         variables.put("HTTP", httpAddress);
         variables.put("DATA", volume().toString());
         variables.put("SEGMENT_BYTES", Integer.toString(1 << 20));
-        variables.put("TLS_DIRECTORY", directory.toString());
-        variables.put("TLS_MEMBERS", MEMBER_NAMES);
-        variables.put("TLS_CLIENTS", CLIENT_NAME);
+        variables.put("PAXOS_SECRET", SECRET);
     }
 
     void kill() {

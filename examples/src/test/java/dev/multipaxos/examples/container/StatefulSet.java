@@ -3,39 +3,39 @@ package dev.multipaxos.examples.container;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Codec;
-import dev.multipaxos.fixtures.CertificateAuthority;
 import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.operator.Operator;
 import dev.multipaxos.transport.netty.MemberList;
+import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
+import dev.multipaxos.transport.netty.Tls;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
-/**
- * A set of pods, and a client that is configured with the addresses of the initial pods. Each pod has a TLS certificate
- * that contains a DNS name instead of a node id.
- */
+/** A set of pods, and a client that has a token and the addresses of the initial pods. */
 final class StatefulSet implements AutoCloseable {
     private final Path directory;
     private final String sharingOption;
-    private final CertificateAuthority authority;
     private final List<Pod> pods = new CopyOnWriteArrayList<>();
+    private final List<Future<Boolean>> inits = new CopyOnWriteArrayList<>();
     private final PaxosClient<Long, Long> client;
 
     /** Creates the pods without starting them. {@code sharingOption} is their JVM option for class-data sharing. */
     StatefulSet(Path directory, int replicas, String sharingOption) throws IOException {
         this.directory = directory;
         this.sharingOption = sharingOption;
-        authority = new CertificateAuthority(directory);
         addPods(replicas);
         client = PaxosClient.builder(Codec.int64(), Codec.int64())
                 .servers(addresses().toArray(String[]::new))
-                .tls(authority.issue("client", Pod.CLIENT_NAME).withMembers(Pod.MEMBER_NAMES))
+                .tls(Tls.token(Tls.secret(Pod.SECRET).clientToken("writer")))
                 .deadline(Pod.TIMEOUT)
                 .start();
     }
@@ -44,11 +44,7 @@ final class StatefulSet implements AutoCloseable {
     List<Pod> addPods(int count) throws IOException {
         List<String> free = Ports.freeAddresses(2 * count);
         for (int i = 0; i < count; i++) {
-            String name = "counter-" + pods.size();
-            Path home = Files.createDirectory(directory.resolve(name));
-            authority.issue(name + "/tls", name + ".counter");
-            Files.move(home.resolve("tls.pem"), home.resolve("tls.crt"));
-            Files.copy(directory.resolve("ca.pem"), home.resolve("ca.crt"));
+            Path home = Files.createDirectory(directory.resolve("counter-" + pods.size()));
             pods.add(new Pod(home, free.get(i), free.get(count + i), sharingOption));
         }
         return pods().subList(pods.size() - count, pods.size());
@@ -64,6 +60,19 @@ final class StatefulSet implements AutoCloseable {
 
     void start(Pod pod) throws IOException {
         pod.start(addresses());
+    }
+
+    /** Calls {@code init} on the first pod. The call retries in the background until all pods are running. */
+    Future<Boolean> init() {
+        FutureTask<Boolean> call = new FutureTask<>(() -> {
+            try (Operator operator = Operator.start(NettyTransport.tls(Tls.secret(Pod.SECRET)))) {
+                return operator.withTimeouts(Pod.TIMEOUT, Pod.TIMEOUT)
+                        .init(addresses().subList(0, 1));
+            }
+        });
+        inits.add(call);
+        Thread.ofPlatform().name("init").start(call);
+        return call;
     }
 
     /** {@return an Awaitility wait that fails as soon as any pod exits by itself} */
@@ -104,6 +113,7 @@ final class StatefulSet implements AutoCloseable {
 
     @Override
     public void close() {
+        inits.forEach(call -> call.cancel(true));
         pods.forEach(Pod::kill);
         client.close();
     }

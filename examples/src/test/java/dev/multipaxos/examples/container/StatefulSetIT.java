@@ -1,10 +1,9 @@
 package dev.multipaxos.examples.container;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.junit.jupiter.api.io.CleanupMode.ON_SUCCESS;
 
-import dev.multipaxos.fixtures.CertificateAuthority;
+import dev.multipaxos.fixtures.PersistentDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,6 +12,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.SplittableRandom;
+import java.util.concurrent.Future;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -25,10 +25,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Treats real processes as Kubernetes treats the pods of a StatefulSet. The test only starts and stops processes and
- * removes volumes; it never changes the membership. {@code -Dstatefulset.seed} sets the first seed, and {@code
- * -Dstatefulset.runs} the number of seeds. A seed determines the faults, but not the timing of the processes. A failed
- * run keeps its directory, which has the log of each pod.
+ * Treats real processes as Kubernetes treats the pods of a StatefulSet. The test calls {@code init} once, and
+ * then only starts and stops processes and removes volumes; it never changes the membership. {@code -Dstatefulset.seed}
+ * sets the first seed, and {@code -Dstatefulset.runs} the number of seeds. A seed determines the faults, but not the
+ * timing of the processes. A failed run keeps its directory, which has the log of each pod.
  */
 @Timeout(900)
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "stops the members with SIGTERM")
@@ -36,10 +36,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 class StatefulSetIT {
     private static final long FIRST_SEED = Long.getLong("statefulset.seed", 1);
 
-    @TempDir
+    @TempDir(factory = PersistentDirectory.class)
     private static Path shared;
 
-    @TempDir(cleanup = ON_SUCCESS)
+    @TempDir(factory = PersistentDirectory.class, cleanup = ON_SUCCESS)
     private Path directory;
 
     /**
@@ -48,10 +48,11 @@ class StatefulSetIT {
      */
     @BeforeAll
     static void archiveClasses() throws Exception {
-        assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is not installed");
+        PersistentDirectory.assumeAvailable();
         try (StatefulSet set = new StatefulSet(shared, 1, "-XX:ArchiveClassesAtExit=" + archive())) {
             Pod pod = set.pods().get(0);
             set.start(pod);
+            assertThat(set.init().get()).isTrue();
             set.awaitOk(pod, "/ready");
             set.client().propose(1L).join();
             pod.terminate();
@@ -70,7 +71,9 @@ class StatefulSetIT {
         SplittableRandom random = new SplittableRandom(seed);
         try (StatefulSet set = threePods();
                 CounterLoad load = new CounterLoad(set.client())) {
+            Future<Boolean> init = set.init();
             startEmpty(set, set.pods(), random, random.nextBoolean());
+            assertThat(init.get()).isTrue();
             awaitRecovery(set, load);
 
             List<Step> steps = List.of(
@@ -101,10 +104,11 @@ class StatefulSetIT {
     }
 
     @Test
-    void pods_wait_and_report_the_cause_when_two_of_three_volumes_are_wiped() throws Exception {
+    void pods_wait_and_report_the_cause_when_two_or_all_three_volumes_are_wiped() throws Exception {
         SplittableRandom random = new SplittableRandom(FIRST_SEED);
         try (StatefulSet set = threePods()) {
             startEmpty(set, set.pods(), random, false);
+            assertThat(set.init().get()).isTrue();
             set.awaitHealthy();
             assertThat(set.client().propose(1L).join()).isEqualTo(1);
 
@@ -124,6 +128,10 @@ class StatefulSetIT {
             // The wiped pods are a majority of the configured addresses, but must not bootstrap a second cluster.
             survivor.kill();
             awaitCause(set, wiped, "no member was found", survivor.address());
+
+            survivor.loseVolume();
+            set.start(survivor);
+            awaitCause(set, List.of(survivor), "all listed directories are empty", "check the volumes");
         }
     }
 

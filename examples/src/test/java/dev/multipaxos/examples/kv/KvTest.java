@@ -75,6 +75,27 @@ class KvTest {
     }
 
     @Test
+    void a_cluster_needs_an_address_and_no_id(@TempDir Path directory) {
+        String data = directory.toString();
+        String own = "127.0.0.1:7001";
+        assertThat(run("server", "--data", data, "--cluster", own)).isEqualTo(Kv.USAGE);
+        assertThat(run("server", "--data", data, "--cluster", own, "--address", own, "--id", "1"))
+                .isEqualTo(Kv.USAGE);
+        assertThat(err.toString()).contains("--cluster needs --address, and excludes --id");
+    }
+
+    @Test
+    void a_missing_or_malformed_token_file_is_reported_without_its_content(@TempDir Path directory) throws IOException {
+        Path file = directory.resolve("token");
+        assertThat(run("get", "a", "--token-file", file.toString())).isEqualTo(Kv.USAGE);
+        Files.writeString(file, "hunter2");
+        assertThat(run("get", "a", "--token-file", file.toString())).isEqualTo(Kv.USAGE);
+        assertThat(err.toString())
+                .contains("--token-file " + file + " cannot be read", "--token-file " + file + ": ")
+                .doesNotContain("hunter2");
+    }
+
+    @Test
     void a_server_reports_all_invalid_options_together(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("file"), "no directory");
         int exit = run(

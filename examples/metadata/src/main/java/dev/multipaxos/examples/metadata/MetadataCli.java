@@ -13,7 +13,8 @@ public final class MetadataCli {
                    metadata HOST:PORT create|update /PATH ATTRIBUTES
                    metadata HOST:PORT rename /FROM /TO
                    metadata HOST:PORT get|delete /PATH
-                   metadata HOST:PORT list|count /PREFIX    (list shows the first 100 paths)""";
+                   metadata HOST:PORT list|count /PREFIX    (list shows the first 100 paths)
+            Beyond loopback, members need PAXOS_SECRET, clients need PAXOS_TOKEN, and a new cluster 'paxos init'.""";
 
     private MetadataCli() {}
 

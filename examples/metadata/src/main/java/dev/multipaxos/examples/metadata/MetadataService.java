@@ -8,6 +8,7 @@ import dev.multipaxos.rocksdb.RocksStore;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
+import dev.multipaxos.transport.netty.Tls;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -18,10 +19,11 @@ final class MetadataService {
 
     static PaxosNode<String, String> serve(Path directory, List<String> addresses, String ownAddress) {
         var metadata = new Metadata(RocksStore.at(directory.resolve("store")));
+        String secret = System.getenv("PAXOS_SECRET"); // Without it, only loopback addresses are accepted.
         return PaxosNode.builder(metadata, Codec.utf8(), Codec.utf8())
                 .cluster("metadata", addresses, ownAddress)
                 .storage(FileStorage.at(directory.resolve("journal")))
-                .transport(NettyTransport.tcp())
+                .transport(secret == null ? NettyTransport.tcp() : NettyTransport.tls(Tls.secret(secret)))
                 .listener(new NodeListener() {
                     @Override
                     public void stopped(Throwable cause) {
@@ -33,8 +35,12 @@ final class MetadataService {
 
     static String send(String server, String... words) {
         String request = String.join(" ", words);
-        try (var client =
-                PaxosClient.builder(Codec.utf8(), Codec.utf8()).servers(server).start()) {
+        var builder = PaxosClient.builder(Codec.utf8(), Codec.utf8()).servers(server);
+        String token = System.getenv("PAXOS_TOKEN");
+        if (token != null) {
+            builder.tls(Tls.token(token));
+        }
+        try (var client = builder.start()) {
             boolean isQuery = Set.of("get", "list", "count").contains(words[0]);
             return (isQuery ? client.read(Consistency.LINEARIZABLE, request) : client.propose(request)).join();
         }

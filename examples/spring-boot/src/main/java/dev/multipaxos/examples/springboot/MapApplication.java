@@ -16,8 +16,8 @@ public class MapApplication {
     /**
      * Starts the application.
      *
-     * @param args Spring's arguments, for example {@code --map.node=1}, which selects this process's member id.
-     *     {@code application.properties} derives the data directory and the HTTP port from that id
+     * @param args Spring's arguments, for example {@code --map.node=1}, from which {@code application.properties}
+     *     derives the member's address, its data directory and the HTTP port
      */
     public static void main(String[] args) {
         SpringApplication.run(MapApplication.class, args);

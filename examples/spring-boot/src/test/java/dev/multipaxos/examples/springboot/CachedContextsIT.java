@@ -16,7 +16,7 @@ import org.springframework.test.context.TestPropertySource;
 @SpringBootTest(
         webEnvironment = SpringBootTest.WebEnvironment.NONE,
         properties = {
-            "multipaxos.members=1=localhost:0",
+            "multipaxos.addresses=localhost:0",
             "multipaxos.directory=",
             "multipaxos.timing.call-deadline=5m",
             "map.audit-log=target/audit.log"

@@ -79,17 +79,16 @@ class ManifestIT {
     }
 
     @Test
-    void the_container_mounts_a_temporary_directory_and_the_settings_of_the_command() throws IOException {
-        Map<String, Object> objects = objects(Files.readString(PAGE));
-        Object pod = at(objects, "StatefulSet", "spec", "template", "spec");
-        String settings = variable(at(pod, "containers", "0"), "PAXOS_CONFIG");
-        int slash = settings.lastIndexOf('/');
+    void the_container_has_a_temporary_directory_and_the_secret_that_the_page_creates() throws IOException {
+        String page = Files.readString(PAGE);
+        Object pod = at(objects(page), "StatefulSet", "spec", "template", "spec");
+        Object variable = find(list(pod, "containers", "0", "env"), "name", "PAXOS_SECRET");
+        Object secret = at(variable, "valueFrom", "secretKeyRef");
 
         assertThat(fieldNames(volumeAt(pod, "/tmp"))).contains("emptyDir");
-        assertThat(text(volumeAt(pod, settings.substring(0, slash)), "configMap", "name"))
-                .isEqualTo(text(objects, "ConfigMap", "metadata", "name"));
-        assertThat(text(objects, "ConfigMap", "data", settings.substring(slash + 1)))
-                .contains("member-names = " + text(objects, "Certificate", "spec", "dnsNames", "0"));
+        assertThat(page)
+                .contains("kubectl create secret generic %s --from-file=%s="
+                        .formatted(text(secret, "name"), text(secret, "key")));
     }
 
     private static Object volumeAt(Object pod, String path) {
@@ -121,7 +120,6 @@ class ManifestIT {
 
         assertThat(text(objects, "Service " + service, "spec", "clusterIP")).isEqualTo("None");
         assertThat(variable(container, "OWN_ADDRESS")).isEqualTo("$(POD_NAME)." + service + ":7001");
-        assertThat(variable(container, "TLS_MEMBERS")).isEqualTo(text(objects, "Certificate", "spec", "dnsNames", "0"));
         String members = variable(container, "ADDRESSES");
         assertThat(Arrays.asList(members.split(",")))
                 .isEqualTo(IntStream.range(0, replicas)

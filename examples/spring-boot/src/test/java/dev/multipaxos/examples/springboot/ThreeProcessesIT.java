@@ -172,9 +172,10 @@ class ThreeProcessesIT {
                 "--multipaxos.timing.call-deadline=" + PATIENCE,
                 "--spring.mvc.async.request-timeout=" + PATIENCE,
                 "--server.port=" + ports[MEMBERS + member - 1],
-                "--map.members="
+                "--multipaxos.address=127.0.0.1:" + ports[member - 1],
+                "--multipaxos.addresses="
                         + IntStream.rangeClosed(1, MEMBERS)
-                                .mapToObj(id -> id + "=127.0.0.1:" + ports[id - 1])
+                                .mapToObj(id -> "127.0.0.1:" + ports[id - 1])
                                 .collect(Collectors.joining(","))));
         try {
             processes[member] = new ProcessBuilder(command)
