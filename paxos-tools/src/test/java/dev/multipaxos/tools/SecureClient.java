@@ -7,8 +7,8 @@ import dev.multipaxos.transport.netty.Tls;
 import java.time.Duration;
 
 /**
- * The client of {@code docs/guide/tls.md}, for {@link SecureDrillIT}. It keeps incrementing and reading the counter until
- * its input ends, and prints each acknowledged value. It repeats no call, and exits with code 1 at the first failure.
+ * The client of {@code docs/guide/tls.md}, for {@link SecureDrillIT}. It keeps incrementing and reading the counter
+ * until its input ends, and prints each acknowledged value. It repeats no call, and exits at the first failure.
  */
 final class SecureClient {
     private static final Duration PAUSE = Duration.ofMillis(10);
