@@ -1,10 +1,10 @@
 package dev.multipaxos.operator.backup;
 
-import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.operator.backup.HostPositions.Replica;
 import dev.multipaxos.operator.remote.AdminClient;
 import dev.multipaxos.operator.remote.Waits;
+import dev.multipaxos.wire.RefusalTexts;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;

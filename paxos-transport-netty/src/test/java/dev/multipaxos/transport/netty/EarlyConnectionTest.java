@@ -24,7 +24,8 @@ class EarlyConnectionTest extends LeakChecked {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void the_receiver_can_respond_to_the_first_request(boolean epoll) throws Exception {
-        try (FakeNode node = new FakeNode(1, NettyTransport.insecure(NettyOptions.defaults().withNativeEpoll(epoll)))) {
+        try (FakeNode node =
+                new FakeNode(1, NettyTransport.insecure(NettyOptions.defaults().withNativeEpoll(epoll)))) {
             node.port = StablePorts.next();
             CompletableFuture<Boolean> responded = new CompletableFuture<>();
             node.failsOn = request -> {

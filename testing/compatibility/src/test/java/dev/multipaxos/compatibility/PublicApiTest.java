@@ -61,7 +61,7 @@ class PublicApiTest {
 
     /** The breaks that the changelog lists: a warning that is gone, and the methods that took types of Jackson 2. */
     private static final Set<String> LISTED_BREAKS = Set.of(
- "dev.multipaxos.NodeHealth$Reason.STORE_UNENCRYPTED",
+            "dev.multipaxos.NodeHealth$Reason.STORE_UNENCRYPTED",
             "dev.multipaxos.codecs.Json.codec(com.fasterxml.jackson.core.type.TypeReference)",
             "dev.multipaxos.codecs.Json.codec(com.fasterxml.jackson.core.type.TypeReference,java.util.function.Consumer)",
             "dev.multipaxos.codecs.Json.codec(java.lang.Class,java.util.function.Consumer)");
@@ -171,13 +171,19 @@ class PublicApiTest {
         assertThat(breaks.keySet())
                 .as("the incompatibilities with %s: %s", version.getFileName(), breaks)
                 .containsExactlyInAnyOrderElementsOf(compared.stream()
-                        .flatMap(PublicApiTest::oldMembers).filter(LISTED_BREAKS::contains).toList());
+                        .flatMap(PublicApiTest::oldMembers)
+                        .filter(LISTED_BREAKS::contains)
+                        .toList());
     }
 
     private static Stream<String> oldMembers(JApiClass type) {
         return Stream.concat(
-                type.getMethods().stream().flatMap(method -> method.getOldMethod().stream()).map(CtMethod::getLongName),
-                type.getFields().stream().filter(field -> field.getOldFieldOptional().isPresent()).map(field -> type.getFullyQualifiedName() + "." + field.getName()));
+                type.getMethods().stream()
+                        .flatMap(method -> method.getOldMethod().stream())
+                        .map(CtMethod::getLongName),
+                type.getFields().stream()
+                        .filter(field -> field.getOldFieldOptional().isPresent())
+                        .map(field -> type.getFullyQualifiedName() + "." + field.getName()));
     }
 
     @Test

@@ -3,12 +3,12 @@ package dev.multipaxos.transport.netty.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.Transport.Answer;
 import dev.multipaxos.transport.netty.FakeNode;
 import dev.multipaxos.transport.netty.LeakChecked;
 import dev.multipaxos.transport.netty.NettyOptions;
+import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.io.Frame;
 import dev.multipaxos.transport.netty.io.RawSocket;
 import dev.multipaxos.wire.peer.Hello;
