@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -170,7 +171,7 @@ class SecureDrillIT {
     private void restartMembersInTurn(String secret) {
         for (String host : HOSTS) {
             awaitSafeToStop(secret);
-            assertThat(members.get(host).terminate()).isEqualTo(TERMINATED);
+            assertThat(member(host).terminate()).isEqualTo(TERMINATED);
             startMember(host, secret);
             awaitProgress();
         }
@@ -183,20 +184,24 @@ class SecureDrillIT {
                 .await(command, () -> shell.run(Map.of(SECRET, secret), command).code() == 0);
     }
 
+    private ChildProcess member(String host) {
+        return Objects.requireNonNull(members.get(host));
+    }
+
     private void startMember(String host, String secret) {
         Launcher member = java(SecureMember.class)
                 .arguments(host, ADDRESSES.get(HOSTS.indexOf(host)))
                 .arguments(ADDRESSES)
                 .log(directory.resolve(host + ".log"));
         members.put(host, shell.with(Map.of(SECRET, secret), member).start());
-        members.get(host).awaitOutput("the member has started");
+        member(host).awaitOutput("the member has started");
     }
 
     /** A member asks for {@code init} only after the checks on which a local member would have bootstrapped. */
     private void assertThatMembersWait() {
         members.values().forEach(member -> member.awaitOutput("all listed directories are empty.*paxos init"));
         for (String host : HOSTS) {
-            members.get(host).assertAlive();
+            member(host).assertAlive();
             assertThat(directory.resolve(host).toFile().list()).containsExactly("LOCK");
         }
     }
