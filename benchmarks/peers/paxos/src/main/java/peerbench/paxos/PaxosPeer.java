@@ -25,8 +25,10 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import peerbench.ApplyCost;
 import peerbench.Client;
@@ -86,17 +88,17 @@ public final class PaxosPeer implements Peer {
         List<String> addresses = IntStream.range(0, env.replicas())
                 .mapToObj(member -> env.address(member, 0))
                 .toList();
-        PaxosNode<Bytes, Long> node = PaxosNode.builder(counter, commands(env), Codec.int64())
+        PaxosNode.Builder<Bytes, Long> builder = PaxosNode.builder(counter, commands(env), Codec.int64())
                 .cluster("bench", addresses, addresses.get(id))
                 .bind(env.listenHost() + ":" + env.port(id, 0))
                 .allowBootstrap(true) // Each run creates a cluster, and discards it.
-                .allowEphemeralStorage(true)
                 .storage(FileStorage.at(env.data(id)))
                 .transport(transport(id, env))
                 .forceOnLoop(env.flag("loop", false))
                 .timing(timing(env))
-                .retention(retention(env))
-                .start();
+                .retention(retention(env));
+        ifSupported(() -> builder.allowEphemeralStorage(true));
+        PaxosNode<Bytes, Long> node = builder.start();
         if (env.flag("metrics", false)) {
             new PaxosMetrics(node).bindTo(new PrometheusMeterRegistry(PrometheusConfig.DEFAULT));
         }
@@ -171,8 +173,22 @@ public final class PaxosPeer implements Peer {
         }
         if (env.flag("tls", false)) {
             builder.tls(Certificates.of("client", env.dir()));
+        } else {
+            ifSupported(() -> builder.insecure());
         }
         return builder;
+    }
+
+    /**
+     * Makes a call that an older build from {@code jars=} lacks, and does not need. The call must be in a lambda,
+     * because a method reference is linked before this method runs.
+     */
+    private static <T> Optional<T> ifSupported(Supplier<T> call) {
+        try {
+            return Optional.of(call.get());
+        } catch (NoSuchMethodError _) {
+            return Optional.empty();
+        }
     }
 
     @Override
@@ -221,7 +237,7 @@ public final class PaxosPeer implements Peer {
         NettyOptions options = NettyOptions.defaults().withSharesThread(env.flag("shared", true));
         return env.flag("tls", false)
                 ? NettyTransport.tls(Certificates.of("node-" + (id + 1), env.dir()), options)
-                : NettyTransport.tcp(options);
+                : ifSupported(() -> NettyTransport.insecure(options)).orElseGet(() -> NettyTransport.tcp(options));
     }
 
     private static Timing timing(Env env) {
