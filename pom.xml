@@ -612,6 +612,22 @@
 
   <profiles>
     <profile>
+      <!--
+        Generated code is compiled and tested with the oldest supported protobuf-java. Compiled with a later one, it
+        would link to methods that only that version has. A POM in a repository activates no profile by a file, so
+        applications still get the latest version, as do the other modules.
+      -->
+      <id>generated-code</id>
+      <activation>
+        <file>
+          <exists>${basedir}/src/main/proto</exists>
+        </file>
+      </activation>
+      <properties>
+        <protobuf.version>${protoc.version}</protobuf.version>
+      </properties>
+    </profile>
+    <profile>
       <!-- -Dlint checks the format, and compiles all code again with Error Prone and NullAway. -->
       <id>lint</id>
       <activation>
