@@ -83,4 +83,11 @@ class StartupClassesIT {
         assertThat(loadedClasses(Members.class, directory))
                 .noneMatch(line -> line.startsWith("jdk.jfr.internal.MetadataRepository "));
     }
+
+    /** The JDK would keep the record's class, and with it the class loader of the closed application. */
+    @Test
+    void a_lone_member_links_no_generated_record_method(@TempDir Path directory) throws IOException {
+        assertThat(loadedClasses(LoneMember.class, directory))
+                .noneMatch(line -> line.startsWith("java.lang.runtime.ObjectMethods "));
+    }
 }

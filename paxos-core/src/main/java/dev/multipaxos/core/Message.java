@@ -1,6 +1,8 @@
 package dev.multipaxos.core;
 
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A protocol message between the members of one group. Losing, duplicating, delaying or reordering a message can delay
@@ -136,6 +138,21 @@ public sealed interface Message {
         public void deliverTo(Handler handler, int from, Effects effects) {
             handler.onPrepare(from, this, effects);
         }
+
+        // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Prepare that
+                    && ballot.equals(that.ballot)
+                    && fromSlot == that.fromSlot
+                    && resumeAt == that.resumeAt
+                    && releases.equals(that.releases);
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(ballot, fromSlot, resumeAt, releases);
+        }
     }
 
     /**
@@ -225,6 +242,27 @@ public sealed interface Message {
         public void deliverTo(Handler handler, int from, Effects effects) {
             handler.onPromise(from, this, effects);
         }
+
+        // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Promise that
+                    && ballot.equals(that.ballot)
+                    && fromSlot == that.fromSlot
+                    && coveredFrom == that.coveredFrom
+                    && coveredTo == that.coveredTo
+                    && entries.equals(that.entries)
+                    && chosenUpTo == that.chosenUpTo
+                    && clearedUpTo == that.clearedUpTo
+                    && unknown.equals(that.unknown)
+                    && more == that.more;
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(
+                    ballot, fromSlot, coveredFrom, coveredTo, entries, chosenUpTo, clearedUpTo, unknown, more);
+        }
     }
 
     /**
@@ -234,7 +272,22 @@ public sealed interface Message {
      *     value without voting for it
      * @param chosen whether the sender knows that the value is chosen
      */
-    record Entry(long slot, Ballot ballot, Value value, boolean chosen) {}
+    record Entry(long slot, Ballot ballot, Value value, boolean chosen) {
+        // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Entry that
+                    && slot == that.slot
+                    && chosen == that.chosen
+                    && ballot.equals(that.ballot)
+                    && value.equals(that.value);
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(slot, ballot, value, chosen);
+        }
+    }
 
     /**
      * A range of slots whose contents an acceptor has lost. The acceptor might have voted for any value in each of
@@ -272,6 +325,20 @@ public sealed interface Message {
         @Override
         public void deliverTo(Handler handler, int from, Effects effects) {
             handler.onAccepted(from, this, effects);
+        }
+
+        // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Accepted that
+                    && ballot.equals(that.ballot)
+                    && slots.equals(that.slots)
+                    && chosenUpTo == that.chosenUpTo;
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(ballot, slots, chosenUpTo);
         }
     }
 
@@ -352,6 +419,17 @@ public sealed interface Message {
         @Override
         public void deliverTo(Handler handler, int from, Effects effects) {
             handler.onHolds(from, this, effects);
+        }
+
+        // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Holds that && upTo == that.upTo;
+        }
+
+        @Override
+        public int hashCode() {
+            return Long.hashCode(upTo);
         }
     }
 

@@ -1,5 +1,8 @@
 package dev.multipaxos.core;
 
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
 /**
  * The quorum sizes: electing a leader takes {@code phase1} votes, and choosing a value takes {@code phase2} votes. The
  * two quorums always intersect (Howard et al., "Flexible Paxos"). A voter is a member, or a zone if the members have
@@ -36,5 +39,16 @@ public record Quorums(int voters, int phase1, int phase2) {
      */
     public static Quorums majority(int voters) {
         return new Quorums(voters, voters / 2 + 1, voters / 2 + 1);
+    }
+
+    // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof Quorums that && voters == that.voters && phase1 == that.phase1 && phase2 == that.phase2;
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(voters, phase1, phase2);
     }
 }

@@ -1,6 +1,8 @@
 package dev.multipaxos.core;
 
 import dev.multipaxos.bytes.Bytes;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** The content of a slot. Values are compared by content, so copies of a value on different nodes are equal. */
 public sealed interface Value {
@@ -31,6 +33,17 @@ public sealed interface Value {
         @Override
         public int bytes() {
             return commands.length();
+        }
+
+        // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Batch that && stampMillis == that.stampMillis && commands.equals(that.commands);
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(stampMillis, commands);
         }
     }
 

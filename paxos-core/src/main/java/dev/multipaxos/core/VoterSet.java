@@ -1,6 +1,8 @@
 package dev.multipaxos.core;
 
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The voters for a range of slots. Each voter is identified by its member index. Votes from nodes outside this set do
@@ -44,5 +46,19 @@ record VoterSet(long mask, Quorums quorums, List<Long> zones) {
             return count(zones, votes) >= quorums.phase2();
         }
         return Long.bitCount(votes & mask) >= quorums.phase2();
+    }
+
+    // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof VoterSet that
+                && mask == that.mask
+                && quorums.equals(that.quorums)
+                && zones.equals(that.zones);
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(mask, quorums, zones);
     }
 }

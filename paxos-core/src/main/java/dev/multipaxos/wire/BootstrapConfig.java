@@ -1,6 +1,7 @@
 package dev.multipaxos.wire;
 
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -106,6 +107,20 @@ public record BootstrapConfig(
         public InitialMember(int node, String address) {
             this(node, address, "");
         }
+
+        // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof InitialMember that
+                    && node == that.node
+                    && address.equals(that.address)
+                    && zone.equals(that.zone);
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(node, address, zone);
+        }
     }
 
     /** {@return the number of voters that quorums are drawn from: zones if there are any, otherwise members} */
@@ -137,5 +152,27 @@ public record BootstrapConfig(
     public BootstrapConfig withName(String other) {
         return new BootstrapConfig(
                 group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, members, origin, other);
+    }
+
+    // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof BootstrapConfig that
+                && group == that.group
+                && alpha == that.alpha
+                && valueBytesMax == that.valueBytesMax
+                && frameBytesMax == that.frameBytesMax
+                && quorumSystem.equals(that.quorumSystem)
+                && phase1 == that.phase1
+                && phase2 == that.phase2
+                && members.equals(that.members)
+                && Objects.equals(origin, that.origin)
+                && name.equals(that.name);
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(
+                group, alpha, valueBytesMax, frameBytesMax, quorumSystem, phase1, phase2, members, origin, name);
     }
 }

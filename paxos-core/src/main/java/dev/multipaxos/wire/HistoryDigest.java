@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.proto.MetadataProto;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A hash of the values that a member has executed in a range of slots. Two digests can be compared if their ranges are
@@ -41,5 +42,16 @@ public record HistoryDigest(long from, long upTo, long hash) {
         } catch (InvalidProtocolBufferException e) {
             throw HeaderFields.invalid("the digest of the executed slots", e);
         }
+    }
+
+    // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof HistoryDigest that && from == that.from && upTo == that.upTo && hash == that.hash;
+    }
+
+    @Override
+    public int hashCode() {
+        return Long.hashCode(hash + upTo);
     }
 }

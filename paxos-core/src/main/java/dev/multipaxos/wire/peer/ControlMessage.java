@@ -1,5 +1,7 @@
 package dev.multipaxos.wire.peer;
 
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.ChangeRequest;
 import dev.multipaxos.wire.ChangeStatus;
@@ -181,6 +183,20 @@ public sealed interface ControlMessage {
     record DiskFull(String why, long usableBytes, boolean isLow) implements ControlMessage {
         public DiskFull(String why) {
             this(why, 0, false);
+        }
+
+        // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof DiskFull that
+                    && why.equals(that.why)
+                    && usableBytes == that.usableBytes
+                    && isLow == that.isLow;
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(why, usableBytes, isLow);
         }
     }
 

@@ -4,6 +4,7 @@ import dev.multipaxos.storage.directory.TailCopy;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,5 +72,19 @@ public record SegmentKeys(
 
     public static SegmentKeys read(ByteBuffer source) {
         return new SegmentKeys(source.getInt(), Encryption.read(source), Encryption.read(source));
+    }
+
+    // A start calls this, and the generated method would keep the class loader (docs/decisions/0037).
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof SegmentKeys that
+                && copiedUpTo == that.copiedUpTo
+                && Objects.equals(copied, that.copied)
+                && Objects.equals(own, that.own);
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(copiedUpTo, copied, own);
     }
 }
