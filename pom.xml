@@ -102,7 +102,8 @@
     <jspecify.version>1.0.1</jspecify.version>
     <logback.version>1.6.10</logback.version>
     <micrometer.version>1.18.1</micrometer.version>
-    <netty.version>4.2.22.Final</netty.version>
+    <!-- From 4.2.20 on, Netty leaves a listener with Flight Recorder, which keeps the class loader of an undeployed application. RedeployTest shows whether a later version still does. -->
+    <netty.version>4.2.19.Final</netty.version>
     <protobuf.version>4.37.1</protobuf.version>
     <!-- Generated code rejects a runtime that is older than its protoc, so this is the oldest supported protobuf-java. -->
     <protoc.version>4.28.3</protoc.version>

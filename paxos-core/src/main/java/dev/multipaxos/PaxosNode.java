@@ -57,7 +57,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Unloading.</b> An application server can unload an application that has closed its nodes, hosts, clients and
  * locks. Idle helper threads and pending retries can delay that by about a minute. The JDK's caches also have soft
- * references to the classes, which the garbage collector clears when it needs the memory. {@code DriverManager} keeps
+ * references to the classes, which the garbage collector clears when it needs the memory. An application that selects
+ * Netty 4.2.20 or later needs {@code -Dio.netty.jfr.enabled=false} to be unloaded. {@code DriverManager} keeps
  * every JDBC driver that it has found, including {@code SqlDriver} and SQLite's. If the application uses {@code
  * DriverManager}, and the server does not deregister drivers, call {@code DriverManager.deregisterDriver} for both.
  *

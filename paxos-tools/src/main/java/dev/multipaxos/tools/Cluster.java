@@ -164,9 +164,12 @@ record Cluster(
                 || ErrorCode.DENIED.isAttachedTo(failure)) {
             return "";
         }
-        return protection.tls() == null && ErrorCode.TLS.isAttachedTo(failure)
+        if (!ErrorCode.TLS.isAttachedTo(failure)) {
+            return "\nStart a member, or specify the members' addresses with --at";
+        }
+        return protection.tls() == null
                 ? "\nTo connect with TLS, " + Protection.HOW_TO_GIVE_CREDENTIALS
-                : "\nStart a member, or specify the members' addresses with --at";
+                : "\nCheck the addresses and the credentials. If some members have no TLS yet, specify --plain-too";
     }
 
     /** {@return the name of the cluster that a node without an id is waiting for; empty if the node does not say} */

@@ -3,6 +3,7 @@ package dev.multipaxos.tools;
 import dev.multipaxos.transport.netty.Tls;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -26,8 +27,17 @@ enum KeySource {
     }
 
     Tls fromFile(Setting file) {
+        Path path;
         try {
-            return parse(Files.readString(file.existingFile()), file.place());
+            path = file.path().toRealPath();
+        } catch (CommandFailed | IOException e) { // Its message shows the value, which may be the key itself.
+            throw new CommandFailed(
+                    CommandFailed.USAGE,
+                    file.place() + " names no file that can be found. To pass the text itself, set the variable "
+                            + variable);
+        }
+        try {
+            return parse(Files.readString(path), file.place());
         } catch (IOException e) {
             throw new CommandFailed(
                     CommandFailed.USAGE, file.place() + " cannot be read as UTF-8 text: " + CommandFailed.text(e));

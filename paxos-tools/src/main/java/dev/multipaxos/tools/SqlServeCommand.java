@@ -92,6 +92,7 @@ final class SqlServeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        System.getProperties().putIfAbsent("kv.log", "INFO"); // logback.xml reads this, so set it before any logging.
         Membership membership = Membership.of(members);
         if (node == null && members.length != 1) {
             throw new ParameterException(spec.commandLine(), "specify this member's id with --node");

@@ -25,6 +25,7 @@ final class TlsOptions {
     private static final String MEMBER_NAMES = "member-names";
 
     private static final String INSECURE = "insecure";
+    private static final String PLAIN_TOO = "plain-too";
     private static final List<String> OF_CERTIFICATE =
             List.of(CERTIFICATE, KEY, TRUST, KEY_STORE, PASSWORD_FILE, MEMBER_NAMES);
     private static final List<String> INSTEAD_OF_CERTIFICATE =
@@ -53,6 +54,12 @@ final class TlsOptions {
             scope = ScopeType.INHERIT,
             description = "use plaintext, also to addresses other than loopback")
     private boolean insecure;
+
+    @Option(
+            names = "--" + PLAIN_TOO,
+            scope = ScopeType.INHERIT,
+            description = "for TLS: also use plaintext with peers that have no TLS, while a cluster migrates")
+    private boolean plainToo;
 
     @Option(
             names = "--" + CERTIFICATE,
@@ -104,6 +111,16 @@ final class TlsOptions {
      * @param variables the environment variables to consider, in this order
      */
     Protection over(Map<String, Setting> file, KeySource... variables) {
+        Protection chosen = choose(file, variables);
+        Tls tls = chosen.tls();
+        if (plainToo && tls == null) {
+            throw new CommandFailed(
+                    CommandFailed.USAGE, "--" + PLAIN_TOO + " needs TLS: " + Protection.HOW_TO_GIVE_CREDENTIALS);
+        }
+        return tls == null ? chosen : new Protection(tls.withPlainToo(plainToo), false);
+    }
+
+    private Protection choose(Map<String, Setting> file, KeySource... variables) {
         Map<String, Setting> settings = merge(file);
         List<Setting> choices = Stream.concat(
                         INSTEAD_OF_CERTIFICATE.stream().map(settings::get).filter(Objects::nonNull),

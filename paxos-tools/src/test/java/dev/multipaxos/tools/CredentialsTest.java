@@ -44,6 +44,9 @@ class CredentialsTest {
         isRefused(paxos("status", at, "--secret-file", file("token", TOKEN)), "is a token");
         isRefused(paxos("status", at, "--token-file", file("secret", SECRET)), "--token-file", "paxos token NAME");
         isRefused(paxos("status", at, "--token-file", file("token", TOKEN), "--insecure"), "exclude each other");
+        isRefused(paxos("status", at, "--secret-file", SECRET), "--secret-file", "PAXOS_SECRET");
+        isRefused(paxos("status", at, "--token-file", TOKEN + "," + TOKEN + "," + TOKEN), "PAXOS_TOKEN");
+        isRefused(paxos("status", at, "--plain-too"), "--plain-too needs TLS");
         isRefused(paxos("token", "Billing", "--secret-file", file("secret", SECRET)), "lower-case");
     }
 
@@ -57,6 +60,18 @@ class CredentialsTest {
             isRefused(paxos("members", at), "PAXOS_TOKEN", "--insecure");
             isRefused(paxos("members", at, "--config", file("off", "insecure = false")), "--insecure");
             isRefused(paxos("members", at, "--config", file("empty", "insecure =\ntoken-file =")), "--insecure");
+        }
+    }
+
+    @Test
+    void a_command_with_a_secret_reaches_a_member_without_tls_only_during_a_migration() throws IOException {
+        try (Cluster cluster = new Cluster(1).overTcp().startAll()) {
+            String at = "--at=" + cluster.address(1);
+            String secret = "--secret-file=" + file("secret", SECRET);
+            assertThat(paxos("members", at, secret, "--timeout=60").err()).contains("does not use TLS", "--plain-too");
+            assertThat(paxos("members", at, secret, "--timeout=60", "--plain-too")
+                            .code())
+                    .isZero();
         }
     }
 

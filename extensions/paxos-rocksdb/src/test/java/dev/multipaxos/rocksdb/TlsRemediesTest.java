@@ -75,7 +75,7 @@ class TlsRemediesTest extends RemedyTestBase {
         cluster.start(2, 3);
         cluster.assertWhole(2, 3);
         Machine first = cluster.machine(1);
-        assertRefused(cluster, "the connecting side needs a certificate (NettyTransport.tls");
+        assertRefused(cluster, "the connecting side needs the secret, a token or a certificate (NettyTransport.tls");
         Tls misnamed = authority.issue("node-1", "multipaxos://grown/node/7");
         first.transport = () -> NettyTransport.tls(misnamed);
         assertRefused(cluster, "requires the URI multipaxos://grown/node/1 among its subject alternative names");

@@ -1,7 +1,5 @@
 package dev.multipaxos.wire.peer;
 
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.wire.ChangeRequest;
 import dev.multipaxos.wire.ChangeStatus;
@@ -12,7 +10,9 @@ import dev.multipaxos.wire.ServiceId;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A message between members that bypasses the consensus protocol. These messages forward commands and reads on behalf

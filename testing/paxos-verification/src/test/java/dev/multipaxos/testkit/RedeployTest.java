@@ -64,7 +64,7 @@ class RedeployTest {
         private Application() {}
 
         public static void run() {
-            try (Cluster cluster = new Cluster(2).startAll()) {
+            try (Cluster cluster = new Cluster(2).overTcp().startAll()) {
                 cluster.node(1).propose(1L).join();
                 cluster.node(1).checkStopSafety(Cluster.LONG).join();
             }
