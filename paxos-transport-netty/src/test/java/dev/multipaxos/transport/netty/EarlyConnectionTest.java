@@ -24,8 +24,7 @@ class EarlyConnectionTest extends LeakChecked {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void the_receiver_can_respond_to_the_first_request(boolean epoll) throws Exception {
-        try (FakeNode node =
-                new FakeNode(1, NettyTransport.insecure(NettyOptions.defaults().withNativeEpoll(epoll)))) {
+        try (FakeNode node = new FakeNode(1, NettyOptions.defaults().withNativeEpoll(epoll))) {
             node.port = StablePorts.next();
             CompletableFuture<Boolean> responded = new CompletableFuture<>();
             node.failsOn = request -> {
@@ -63,13 +62,13 @@ class EarlyConnectionTest extends LeakChecked {
         void run() throws Exception;
     }
 
-    /** Runs the stall inside the warning about plaintext, which the transport logs after it has bound its port. */
+    /** Runs the stall inside the line about plaintext, which the transport logs after it has bound its port. */
     private static void startAndStall(FakeNode node, Stall stall) throws Exception {
         AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
             @Override
             protected void append(ILoggingEvent event) {
                 try {
-                    if (event.getFormattedMessage().contains("do not require TLS")) {
+                    if (event.getFormattedMessage().contains("has all rights")) {
                         stall.run();
                     }
                 } catch (Exception e) {
@@ -81,7 +80,8 @@ class EarlyConnectionTest extends LeakChecked {
         appender.start();
         logger.addAppender(appender);
         try {
-            node.transport.start("0.0.0.0:" + node.port, 1 << 20, node);
+            node.transport.checkAddress(node.address());
+            node.transport.start(node.address(), 1 << 20, node);
         } finally {
             logger.detachAppender(appender);
         }
