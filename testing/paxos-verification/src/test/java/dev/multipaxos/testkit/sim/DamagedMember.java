@@ -78,7 +78,7 @@ final class DamagedMember {
             try {
                 Method withKeys = FileStorage.class.getDeclaredMethod("withKeys", StorageKeys.class);
                 withKeys.setAccessible(true); // The public API has keys only for real directories.
-                return isEncrypted ? (FileStorage) withKeys.invoke(plain, KEYS) : plain;
+                return isEncrypted ? ((FileStorage) withKeys.invoke(plain, KEYS)).withClearStores() : plain;
             } catch (ReflectiveOperationException e) {
                 throw new LinkageError(e.getMessage(), e);
             }
