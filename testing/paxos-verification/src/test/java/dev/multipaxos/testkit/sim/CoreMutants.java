@@ -105,7 +105,7 @@ final class CoreMutants {
                         "PROMISE_NOT_REPLAYED",
                         "a restart recovers the promised ballot from votes only, and ignores promise records",
                         "promised = promised.max(promise.ballot());",
-                        ""),
+                        "{}"),
                 core(
                         "Replay",
                         "VOTES_PROMISE_NOT_REPLAYED",
