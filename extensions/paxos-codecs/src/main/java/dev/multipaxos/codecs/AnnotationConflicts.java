@@ -19,7 +19,6 @@ import tools.jackson.databind.introspect.AnnotatedParameter;
 import tools.jackson.databind.introspect.BeanPropertyDefinition;
 import tools.jackson.databind.introspect.ClassIntrospector;
 import tools.jackson.databind.introspect.ObjectIdInfo;
-import tools.jackson.databind.type.ResolvedRecursiveType;
 
 /** Finds the combinations of annotations that Jackson 3 cannot write or read as Jackson 2 does. */
 final class AnnotationConflicts {
@@ -74,10 +73,7 @@ final class AnnotationConflicts {
         if (!isArray && !hasShape(member, JsonFormat.Shape.STRING)) {
             return null;
         }
-        JavaType type = property.getPrimaryType();
-        while (type.getContentType() != null && !(type instanceof ResolvedRecursiveType)) {
-            type = type.getContentType();
-        }
+        JavaType type = FormatIntrospector.innermost(property.getPrimaryType());
         BeanDescription value = describe(type);
         if (value == null) {
             return null;

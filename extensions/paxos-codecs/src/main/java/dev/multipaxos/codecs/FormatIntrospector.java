@@ -129,10 +129,7 @@ final class FormatIntrospector extends JacksonAnnotationIntrospector {
         if (format == null || format.getShape() != JsonFormat.Shape.NUMBER_INT) {
             return format;
         }
-        JavaType type = valueType(element);
-        while (type.getContentType() != null && !(type instanceof ResolvedRecursiveType)) {
-            type = type.getContentType();
-        }
+        JavaType type = innermost(valueType(element));
         boolean isAffected = SHAPELESS_TIMES.contains(type.getRawClass())
                 || (config instanceof DeserializationConfig && INSTANTS.contains(type.getRawClass()));
         return isAffected ? format.withShape(JsonFormat.Shape.NUMBER) : format;
@@ -187,6 +184,15 @@ final class FormatIntrospector extends JacksonAnnotationIntrospector {
         return element instanceof AnnotatedMethod setter && setter.getParameterCount() == 1
                 ? setter.getParameterType(0)
                 : element.getType();
+    }
+
+    /** {@return the type of the values inside any containers} A format on a container applies to those values. */
+    static JavaType innermost(JavaType declared) {
+        JavaType type = declared;
+        while (type.getContentType() != null && !(type instanceof ResolvedRecursiveType)) {
+            type = type.getContentType();
+        }
+        return type;
     }
 
     @Override
