@@ -399,8 +399,9 @@ class GoldenBytesTest {
         all.put("client.Named", new ClientMessage.Named("alice", 9, Bytes.utf8("a frame")));
         all.put("client.Unrouted", new ClientMessage.Unrouted(7, true, "why", List.of("a:1")));
         all.put("client.HostRequest", new ClientMessage.HostRequest(7, HostTask.LIST_GROUPS, "alice", 2, 3));
-        all.put("client.Discover", new ClientMessage.Discover(true, ""));
-        all.put("client.Discover with address", new ClientMessage.Discover(false, "a:1"));
+        all.put("client.Discover", new ClientMessage.Discover(true, "", List.of()));
+        all.put("client.Discover with address", new ClientMessage.Discover(false, "a:1", List.of()));
+        all.put("client.Discover with runs", new ClientMessage.Discover(false, "", List.of(1L)));
         all.put(
                 "client.Discovered empty",
                 new ClientMessage.Discovered(

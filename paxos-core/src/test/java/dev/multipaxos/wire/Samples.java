@@ -597,7 +597,7 @@ final class Samples {
     }
 
     ClientMessage.Discover discover() {
-        return new ClientMessage.Discover(random.nextBoolean(), text());
+        return new ClientMessage.Discover(random.nextBoolean(), text(), runs());
     }
 
     ClientMessage.Init init() {

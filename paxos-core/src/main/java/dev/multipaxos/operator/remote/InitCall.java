@@ -33,7 +33,7 @@ public final class InitCall {
     private final Set<String> asked = new HashSet<>(); // the addresses whose response is pending
     private List<Long> approved = List.of();
     private boolean hasResponse;
-    private boolean hasSeenData;
+    private int seenMembers; // the number of members, once a node has reported that it has data
     private boolean clusterExists;
     private String denial = "";
 
@@ -122,9 +122,10 @@ public final class InitCall {
         String state = switch (response) {
             case ClientMessage.InitState waiting -> onWaiting(waiting);
             case ClientMessage.Discovered(DiscoveryResponse.Initialized member) -> {
-                hasSeenData = true;
+                seenMembers = member.view().addresses().size();
                 clusterExists |= member.votes();
-                yield "it has data, and is waiting for the other initial members";
+                yield "it has data, and is waiting for the other initial members. If their logs ask for init, run it"
+                        + " at one of them";
             }
             case ClientMessage.AdminResponse refusal -> {
                 String why = AdminClient.reason(refusal);
@@ -147,17 +148,17 @@ public final class InitCall {
                     + " between. Check their volumes before you run init again";
         }
         approved = state.runs();
-        return "all listed directories are empty, and it has not confirmed the bootstrap yet";
+        return "its directory is empty, and it has not confirmed the bootstrap yet";
     }
 
     /**
-     * A cluster needs a majority with data. If half of the approved runs are still waiting, the approval has therefore
-     * led to no cluster, and other runs may be approved.
+     * A cluster needs a majority with data. If half of the waiting runs were approved before, that approval has
+     * therefore led to no cluster that was lost, and other runs may be approved.
      */
     private boolean mayHaveLostCluster(List<Long> waiting) {
         return approved.isEmpty()
-                ? hasSeenData
-                : 2 * approved.stream().filter(waiting::contains).count() < approved.size();
+                ? seenMembers > 0 && waiting.size() >= seenMembers
+                : 2 * approved.stream().filter(waiting::contains).count() < waiting.size();
     }
 
     private synchronized PaxosException timedOut(Duration timeout) {

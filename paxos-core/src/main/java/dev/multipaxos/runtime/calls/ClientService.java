@@ -140,7 +140,7 @@ public final class ClientService implements Deadlines.Task {
                 case ClientMessage.Discover request when discovery != null -> onDiscover(client, request);
                 case ClientMessage.Init _
                 when discovery != null -> // The cluster exists, so the sender only learns its state.
-                    asOperator(client, 1, () -> onDiscover(client, new ClientMessage.Discover(false, "")));
+                    asOperator(client, 1, () -> onDiscover(client, new ClientMessage.Discover(false, "", List.of())));
                 case ClientMessage.AdminRequest adminRequest
                 when operators != null -> onAdminRequest(client, adminRequest, operators);
                 default -> throw new WireException("a client sent a message that only members may send", null);

@@ -194,7 +194,7 @@ public final class ClusterDiscovery {
         }
         Stream.concat(listed.stream(), responder.members().stream())
                 .filter(address -> !address.equals(self.address()))
-                .forEach(address -> round.computeIfAbsent(address, to -> requests.send(to, false)));
+                .forEach(address -> round.computeIfAbsent(address, to -> requests.send(to, approvedAtRound)));
         boolean isComplete = round.values().stream().allMatch(CompletableFuture::isDone);
         return isComplete || nowNanos - roundNanos >= ROUND_NANOS ? evaluate(isComplete, nowNanos) : null;
     }
@@ -214,8 +214,8 @@ public final class ClusterDiscovery {
         DiscoveryRules rules = new DiscoveryRules(options.group, options.limits, self, listed, outcomes);
         DiscoveryRules.Decision decision = rules.decide();
         boolean hasListened = listenedNanos >= LISTEN_NANOS;
-        List<Long> runs = hasListened && decision instanceof DiscoveryRules.Bootstrap first && first.isFirst()
-                ? rules.runs()
+        List<Long> runs = hasListened && decision instanceof DiscoveryRules.Bootstrap bootstrap
+                ? bootstrap.emptyMajority()
                 : List.of();
         approval.offer(runs, rules.hasFoundVoter());
         if (isComplete || decision instanceof DiscoveryRules.Join) {
@@ -230,7 +230,11 @@ public final class ClusterDiscovery {
             }
             idRequest = requests.send(join.leaderAddress(), true);
         } else if (decision instanceof DiscoveryRules.Bootstrap bootstrap) {
-            if (!bootstrap.isFirst() || (hasListened && (!needsInit || runs.equals(approvedAtRound)))) {
+            boolean follows = !bootstrap.isFirst()
+                    && (!needsInit
+                            || approval.mayFollow()
+                            || bootstrap.emptyMajority().isEmpty());
+            if (follows || (hasListened && runs.equals(approvedAtRound))) {
                 LOG.info(
                         "{} {} bootstraps the new cluster {} with {}",
                         settings.kind(),
@@ -239,9 +243,12 @@ public final class ClusterDiscovery {
                         listed);
                 return identified(bootstrap.node(), bootstrap.bootstrapRecord(), List.of());
             }
-            reason = needsInit
-                    ? waitsForInit()
-                    : "all listed directories are empty, and it is listening for other members before it bootstraps";
+            if (needsInit) {
+                reason = waitsForInit(bootstrap.isFirst() ? "all" : "most");
+            } else {
+                reason = "all listed directories are empty, and it is listening for other members before it bootstraps";
+                approval.approveOffer(); // The next round passes the approval on to nodes that need one.
+            }
             if (!hasListened) {
                 roundNanos = nowNanos + Math.min(roundNanos - nowNanos, LISTEN_NANOS - listenedNanos);
             }
@@ -249,9 +256,10 @@ public final class ClusterDiscovery {
         return null;
     }
 
-    private String waitsForInit() {
+    private String waitsForInit(String howMany) {
         boolean needsGroup = options.group != 1 && options.group != BootstrapConfig.CATALOG;
-        return "all listed directories are empty. If the cluster has had data, check the volumes and the data paths."
+        return howMany
+                + " listed directories are empty. If the cluster has had data, check the volumes and the data paths."
                 + " If it is new, create it with `paxos init --at " + self.address()
                 + (needsGroup ? " --group " + options.group : "") + "`";
     }

@@ -8,6 +8,7 @@ import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.DiscoveryResponse;
 import dev.multipaxos.wire.peer.Hello;
 import dev.multipaxos.wire.peer.HelloCodec;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -31,30 +32,35 @@ public record DiscoveryRequests(Transport transport, int group, String ownAddres
 
     /** {@return a future that completes within the transport's timeout, and never fails} */
     public CompletableFuture<Outcome> send(String address, boolean wantsId) {
-        CompletableFuture<Outcome> outcome = new CompletableFuture<>();
-        transport.ask(
-                address,
-                hello(group),
-                ClientCodec.head(new ClientMessage.Discover(wantsId, ownAddress)),
-                new Transport.Answer() {
-                    @Override
-                    public void answered(Bytes frame) {
-                        try {
-                            if (ClientCodec.decode(frame) instanceof ClientMessage.Discovered discovered) {
-                                outcome.complete(new Outcome(discovered.response(), ""));
-                            } else {
-                                failed(address + " runs a library below feature level 10: upgrade it");
-                            }
-                        } catch (WireException e) {
-                            failed(address + " sent a response that cannot be decoded: " + e.getMessage());
-                        }
-                    }
+        return send(address, new ClientMessage.Discover(wantsId, ownAddress, List.of()));
+    }
 
-                    @Override
-                    public void failed(String why) {
-                        outcome.complete(new Outcome(null, why));
+    /** Asks for a node's state, and tells the node which runs were approved. */
+    CompletableFuture<Outcome> send(String address, List<Long> approvedRuns) {
+        return send(address, new ClientMessage.Discover(false, ownAddress, approvedRuns));
+    }
+
+    private CompletableFuture<Outcome> send(String address, ClientMessage.Discover request) {
+        CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+        transport.ask(address, hello(group), ClientCodec.head(request), new Transport.Answer() {
+            @Override
+            public void answered(Bytes frame) {
+                try {
+                    if (ClientCodec.decode(frame) instanceof ClientMessage.Discovered discovered) {
+                        outcome.complete(new Outcome(discovered.response(), ""));
+                    } else {
+                        failed(address + " runs a library below feature level 10: upgrade it");
                     }
-                });
+                } catch (WireException e) {
+                    failed(address + " sent a response that cannot be decoded: " + e.getMessage());
+                }
+            }
+
+            @Override
+            public void failed(String why) {
+                outcome.complete(new Outcome(null, why));
+            }
+        });
         return outcome;
     }
 }

@@ -66,7 +66,12 @@ final class DiscoveryResponder {
     @Nullable
     ClientMessage respond(Caller caller, Bytes request) {
         try {
-            if (ClientCodec.decode(request) instanceof ClientMessage.Init init) {
+            ClientMessage message = ClientCodec.decode(request);
+            if (message instanceof ClientMessage.Discover discover
+                    && discover.approvedRuns().contains(self.run())
+                    && (caller.name().isEmpty() || caller.isMember())) { // Plaintext callers have no name.
+                approval.allowFollowing();
+            } else if (message instanceof ClientMessage.Init init) {
                 Permission.Denial denial = Permission.refusal(caller, Authorizer.Action.OPERATE);
                 return denial == null ? approval.respond(init, reason.get()) : denial.toResponse(1);
             }

@@ -208,8 +208,9 @@ public sealed interface ClientMessage {
      *
      * @param wantsId whether the sender asks for a node id. The responder then proposes a command that assigns one
      * @param address the sender's advertised address; empty if the sender does not report it
+     * @param approvedRuns the runs with which the sender is about to create the cluster; empty at any other time
      */
-    record Discover(boolean wantsId, String address) implements ClientMessage {}
+    record Discover(boolean wantsId, String address, List<Long> approvedRuns) implements ClientMessage {}
 
     /**
      * The response to {@link Discover}.
@@ -229,8 +230,8 @@ public sealed interface ClientMessage {
     /**
      * The response of a node with an empty directory to {@link Init}.
      *
-     * @param runs the {@link DiscoveryResponse.Empty#run} of each listed node, if a bootstrap needs nothing but an
-     *     approval; otherwise empty
+     * @param runs the {@link DiscoveryResponse.Empty#run} of each listed node that is empty, if a bootstrap needs
+     *     nothing but an approval; otherwise empty
      * @param clusterExists whether the responder has found a member that votes
      * @param reason why the responder waits
      */

@@ -19,8 +19,10 @@ final class DiscoveryFields {
     private DiscoveryFields() {}
 
     static OutgoingHeader of(ClientMessage.Discover request) {
-        return of(
-                MembersProto.Discover.newBuilder().setWantsId(request.wantsId()).setAddress(request.address()));
+        return of(MembersProto.Discover.newBuilder()
+                .setWantsId(request.wantsId())
+                .setAddress(request.address())
+                .addAllApprovedRuns(request.approvedRuns()));
     }
 
     static OutgoingHeader of(ClientMessage.Init request) {
@@ -37,7 +39,7 @@ final class DiscoveryFields {
     static ClientMessage request(MembersProto.Discover proto) {
         return proto.hasInit()
                 ? new ClientMessage.Init(proto.getInit().getRunsList())
-                : new ClientMessage.Discover(proto.getWantsId(), proto.getAddress());
+                : new ClientMessage.Discover(proto.getWantsId(), proto.getAddress(), proto.getApprovedRunsList());
     }
 
     static OutgoingHeader of(ClientMessage.InitState state) {

@@ -30,6 +30,7 @@ final class AddressNetwork implements TimeSource {
     private final Map<String, Endpoint> bound = new LinkedHashMap<>();
     private final ArrayDeque<Delivery> inFlight = new ArrayDeque<>();
     private final Set<List<String>> cuts = new HashSet<>();
+    private final Set<List<String>> isolated = new HashSet<>();
     boolean isInProcess = true; // if false, a new cluster waits for init
     boolean dropsBulk;
     boolean reportsExits; // whether a peer whose address is no longer bound is reported as exited
@@ -66,7 +67,14 @@ final class AddressNetwork implements TimeSource {
         cuts.add(List.of(other, one));
     }
 
+    /** Prevents new connections between the members at two addresses. Requests of clients still get through. */
+    void isolate(String one, String other) {
+        isolated.add(List.of(one, other));
+        isolated.add(List.of(other, one));
+    }
+
     void healCuts() {
+        isolated.clear();
         cuts.clear();
     }
 
@@ -163,7 +171,7 @@ final class AddressNetwork implements TimeSource {
                     }
                 } else if (link.target == null && link.attemptNanos <= nowNanos) {
                     link.attemptNanos = nowNanos + (found == null ? RECONNECT_NANOS : REFUSED_NANOS);
-                    if (found != null) {
+                    if (found != null && !isolated.contains(List.of(address, link.address))) {
                         shakeHands(node, link, found);
                     }
                 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.NodeHealth.Reason;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.operator.remote.InitCall;
 import dev.multipaxos.testkit.sim.AutomaticCluster.Kind;
 import dev.multipaxos.testkit.sim.AutomaticProcess.Config;
 import dev.multipaxos.wire.Contact;
@@ -311,6 +312,57 @@ class AutomaticMembershipTest {
         cluster.awaitWhole(waiting);
         assertThat(waiting.get(0).members()).containsExactly(1, 2, 4);
         assertThat(cluster.await(waiting.get(2).increment())).isGreaterThan(1);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void an_empty_majority_follows_the_first_node_of_a_lost_cluster_only_after_another_init(Kind kind) {
+        AutomaticCluster cluster = cluster(kind, 5);
+        cluster.network.isInProcess = false;
+        cluster.list.forEach(other -> cluster.network.isolate("m0:1", other));
+        List<AutomaticProcess> all = new ArrayList<>();
+        cluster.list.forEach(address -> all.add(cluster.start(cluster.machine(all.size(), false))));
+        InitCall first = new InitCall(cluster.network.new Endpoint(), 1, List.of("m0:1"));
+        cluster.await("the others serve", Duration.ofMinutes(1), () -> {
+            first.poll();
+            return all.stream().skip(1).allMatch(AutomaticProcess::isReady);
+        });
+
+        all.forEach(AutomaticProcess::kill);
+        cluster.network.healCuts();
+        AutomaticProcess absent = all.getFirst();
+        all.replaceAll(machine -> cluster.start(machine == absent ? absent.config : machine.config.wiped()));
+        InitCall atAbsent = new InitCall(cluster.network.new Endpoint(), 1, List.of("m0:1"));
+        assertThat(cluster.within(SHORTLY, atAbsent::poll)).isFalse();
+        assertThat(all.subList(1, 5))
+                .noneMatch(AutomaticProcess::hasId)
+                .allSatisfy(machine -> assertThat(machine.waitingReason())
+                        .contains("most listed directories are empty", "paxos init --at " + machine.config.address()));
+
+        InitCall second = new InitCall(cluster.network.new Endpoint(), 1, List.of("m0:1", "m3:1"));
+        cluster.await("init succeeds", SHORTLY, second::poll);
+        assertThat(second.isNew()).isTrue();
+        cluster.awaitWhole(all);
+    }
+
+    @Test
+    void an_empty_minority_that_restarts_during_the_bootstrap_needs_no_second_init() {
+        AutomaticCluster cluster = cluster(Kind.NODES, 3);
+        cluster.network.isInProcess = false;
+        List<AutomaticProcess> all = new ArrayList<>();
+        cluster.list.forEach(address -> all.add(cluster.start(cluster.machine(all.size(), false))));
+        InitCall init = new InitCall(cluster.network.new Endpoint(), 1, List.of("m0:1"));
+        cluster.list.forEach(other -> cluster.network.isolate("m0:1", other));
+        cluster.await(
+                "the first node has data",
+                SHORTLY,
+                () -> init.poll() || all.getFirst().hasId());
+        assertThat(all.get(2).hasId()).isFalse();
+
+        all.set(2, cluster.restart(all.get(2), all.get(2).config));
+        cluster.network.healCuts();
+
+        cluster.awaitWhole(all);
     }
 
     @Test

@@ -46,6 +46,7 @@ final class InitSimulation {
         expectNoCluster("without init", List.of());
         failWhileOneMachineIsDown();
         approveNothingInTime();
+        loseClusterOfAbsentFirstNode();
 
         Operator unaware = createCluster();
         cluster.startLoad(machines, false);
@@ -88,6 +89,38 @@ final class InitSimulation {
         operator.call.poll();
         restartOne();
         expectNoCluster("by an approval of earlier runs", List.of());
+    }
+
+    /**
+     * The approved node stops as soon as it has data. Some of the others may have followed it, and may even have formed
+     * the cluster. They lose their volumes, and the first node returns.
+     */
+    private void loseClusterOfAbsentFirstNode() {
+        int first = random.nextInt(machines.size());
+        Operator operator = new Operator(List.of(cluster.list.get(first)));
+        machines.forEach(machine -> cluster.network.isolate(cluster.list.get(first), machine.config.address()));
+        cluster.await("the first node has data", Duration.ofMinutes(1), () -> {
+            operator.call.poll();
+            return machines.get(first).hasId();
+        });
+        cluster.pass(Duration.ofMillis(random.nextInt(10 << random.nextInt(10))));
+        machines.get(first).kill();
+        cluster.network.healCuts();
+        cluster.note("the others lose their volumes, and the first node returns");
+        AutomaticProcess stale = machines.get(first);
+        machines.replaceAll(
+                machine -> cluster.restart(machine, machine == stale ? stale.config : machine.config.wiped()));
+        for (int step = 0; machines.size() > 2 && step < TIMEOUT_STEPS; step++) {
+            operator.call.poll();
+            repeatOne();
+            cluster.pass(STEP);
+            cluster.check(
+                    machines.stream().filter(AutomaticProcess::hasId).count() <= 1,
+                    "an empty majority follows the first node of an earlier init");
+        }
+        if (machines.size() <= 2) { // Without an empty majority, no cluster can have been lost.
+            machines.replaceAll(machine -> cluster.restart(machine, machine.config.wiped()));
+        }
     }
 
     /** {@return an operator whose call is still running, because it has heard nothing since its approval} */
@@ -157,10 +190,11 @@ final class InitSimulation {
         boolean isDeaf;
 
         Operator() {
+            this(random.nextBoolean() ? cluster.list : List.of(cluster.list.get(random.nextInt(cluster.list.size()))));
+        }
+
+        Operator(List<String> at) {
             super(cluster.network.new Endpoint());
-            List<String> at = random.nextBoolean()
-                    ? cluster.list
-                    : List.of(cluster.list.get(random.nextInt(cluster.list.size())));
             cluster.note("init at " + at);
             call = new InitCall(this, 1, at);
         }
