@@ -594,6 +594,17 @@ public final class PaxosHost implements AutoCloseable {
         }
 
         /**
+         * Sets the format of the responses of all groups, like {@link PaxosNode.Builder#responseFormat}. The default is
+         * 0.
+         *
+         * @param responseFormat the format, not negative
+         */
+        public Builder responseFormat(int responseFormat) {
+            options.responseFormat = responseFormat;
+            return this;
+        }
+
+        /**
          * Sets the maximum number of groups that are placed on this host. The default is 20,000. Groups that are
          * already on the host stay there, even if they exceed the maximum.
          *

@@ -605,6 +605,22 @@ public final class PaxosNode<C, R extends @Nullable Object> implements LocalGrou
         }
 
         /**
+         * Sets the format of the responses. The default is 0. A member remembers checksums of its responses, and does
+         * not start if a replay of its log gives other responses. Members also compare their responses with each
+         * other. Both checks skip the checksums of another format. Raise the number, on all members, for a release
+         * that changes only the wording or the encoding of responses. It does not prevent a rollback.
+         *
+         * <p>If the behaviour has changed, guard the change with {@link StateMachine.Context#version} instead. A new
+         * format would let the replay change results that were already acknowledged.
+         *
+         * @param responseFormat the format, not negative
+         */
+        public Builder<C, R> responseFormat(int responseFormat) {
+            options.responseFormat = responseFormat;
+            return this;
+        }
+
+        /**
          * Sets this member's priority for leadership. The default is 0. The member with the highest priority becomes
          * the leader once it has been healthy for eight election timeouts ({@link Timing#electionTimeout}). Healthy
          * means that the member is connected, is up to date and has free disk space. Until then, and whenever that

@@ -152,6 +152,20 @@ public interface StateMachine<C, R extends @Nullable Object> {
     default void sessionEnded(Context at, long session) {}
 
     /**
+     * Returns the part of a response that must be the same on every member and in every replay. Override this method
+     * only if responses contain something local that you cannot avoid, such as the time in the error text of another
+     * library. Callers still get the whole response. A release that changes this method must raise {@link
+     * PaxosNode.Builder#responseFormat}.
+     *
+     * @param response the result of {@link #apply}, which this method must not modify
+     * @return the response itself (the default), or a value without the local parts that the result codec can encode.
+     *     If this method throws, the responses of that slot are not compared
+     */
+    default R comparable(R response) {
+        return response;
+    }
+
+    /**
      * Computes a digest of the state, which the members compare to detect divergence. This method is called
      * periodically, at the same log position on every member.
      *

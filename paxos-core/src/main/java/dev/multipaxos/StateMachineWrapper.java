@@ -4,7 +4,8 @@ package dev.multipaxos;
  * Implemented by a {@link StateMachine} that delegates to another state machine, for example to add measurements or
  * checks. This interface lets {@link PaxosNode#reader} find the wrapped state machine. A wrapper must forward every
  * {@link StateMachine} method that the delegate may implement, including {@code query(Context, C)}, {@code topic},
- * {@code nextTimer}, {@code onTimer}, {@code sessionEnded} and {@code digest}. It must pass on the {@code Context}
+ * {@code nextTimer}, {@code onTimer}, {@code sessionEnded}, {@code comparable} and {@code digest}.
+ * It must pass on the {@code Context}
  * that it has received.
  *
  * <p>Timers and {@code sessionEnded} are enabled only if the innermost state machine implements one of them. A node

@@ -208,6 +208,7 @@ class GoldenBytesTest {
                         0x1122334455667788L,
                         5,
                         0x5566778899aabbccL,
+                        0,
                         Bytes.utf8("markmark"),
                         OptionalLong.of(7),
                         HistoryDigest.NONE,
@@ -216,6 +217,11 @@ class GoldenBytesTest {
                 all,
                 "CopyDigest with a history",
                 ControlMessage.ReplicaDigest.of(new HistoryDigest(3, 43, 0x1122334455667788L), true));
+        peer(
+                all,
+                "CopyDigest with a format",
+                new ControlMessage.ReplicaDigest(
+                        43, 0, 5, 6, 7, Bytes.EMPTY, OptionalLong.empty(), HistoryDigest.NONE, false));
         peer(all, "ServiceRequest", new ControlMessage.ServiceRequest(5, Bytes.utf8("begin")));
         for (ControlMessage.ServiceResponse.Status status : ControlMessage.ServiceResponse.Status.values()) {
             peer(all, "ServiceResponse " + status, new ControlMessage.ServiceResponse(5, status, Bytes.utf8("text")));

@@ -340,6 +340,7 @@ final class Samples {
                 random.nextLong(),
                 number(),
                 random.nextLong(),
+                random.nextInt(),
                 bytes(4 * random.nextInt(4)),
                 random.nextBoolean() ? OptionalLong.empty() : OptionalLong.of(anyLong()),
                 random.nextBoolean() ? HistoryDigest.NONE : new HistoryDigest(1, upTo, anyLong()),

@@ -73,6 +73,7 @@ final class Keys {
                             "bind",
                             "directory",
                             "version",
+                            "response-format",
                             "priority",
                             "groups-max",
                             "storage.keys",

@@ -103,6 +103,7 @@ public final class PaxosSettings {
         values.get("groups-max", Parsers::number).ifPresent(builder::groupsMax);
         values.get("bind").ifPresent(builder::bind);
         values.get("version", Parsers::number).ifPresent(builder::version);
+        values.get("response-format", Parsers::number).ifPresent(builder::responseFormat);
         tune(builder::timing, builder::limits, builder::retention);
         return builder.transport(transport()).storage(storage());
     }
@@ -126,6 +127,7 @@ public final class PaxosSettings {
         values.get("priority", Parsers::number).ifPresent(builder::priority);
         values.get("bind").ifPresent(builder::bind);
         values.get("version", Parsers::number).ifPresent(builder::version);
+        values.get("response-format", Parsers::number).ifPresent(builder::responseFormat);
         tune(builder::timing, builder::limits, builder::retention);
         return builder.transport(transport());
     }

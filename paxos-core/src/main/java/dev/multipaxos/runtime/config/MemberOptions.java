@@ -45,6 +45,7 @@ public final class MemberOptions implements Cloneable {
     public Limits limits = Limits.defaults();
     public Retention retention = Retention.defaults();
     public int version;
+    public int responseFormat;
     public boolean forgetRefusal;
 
     /** Null if it was not specified, so that only a local member bootstraps by itself. */
@@ -72,6 +73,9 @@ public final class MemberOptions implements Cloneable {
         List<String> problems = new ArrayList<>();
         if (version < 0) {
             problems.add("version " + version + " must not be negative");
+        }
+        if (responseFormat < 0) {
+            problems.add("responseFormat " + responseFormat + " must not be negative");
         }
         if (groupsMax < 0) {
             problems.add("groupsMax " + groupsMax + " must not be negative");

@@ -25,9 +25,9 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32;
 
 /**
- * A fingerprint of the code that a member runs. Members that run different code may encode equal results differently,
- * even though both are correct. The application version does not reveal this, because a release that changes the
- * encoding need not change the version. The fingerprint therefore covers the classes themselves and the Java version.
+ * A fingerprint of the code that a member runs. Members that run different code may compute different digests of equal
+ * states, even though both are correct. The application version does not reveal this, because a release that changes
+ * the digest need not change the version. The fingerprint therefore covers the classes themselves and the Java version.
  * It does not cover configuration.
  *
  * @param id a hash of the classes, the Java version and the application version
@@ -73,7 +73,7 @@ public record BuildFingerprint(long id, boolean isKnown) {
         } catch (IOException | RuntimeException | URISyntaxException e) {
             LOG.info(
                     "cannot determine which classes this process runs, so this member will not stop"
-                            + " if its results diverge from those of other members: {}",
+                            + " if only the digest of its state differs from that of other members: {}",
                     e.toString());
             return new BuildFingerprint(crc(java + version), false);
         }

@@ -24,15 +24,6 @@ import java.util.stream.IntStream;
 public final class DigestAccumulator {
     private static final OneLineLog LOG = NodeLog.of(DigestAccumulator.class);
 
-    /** A fixed hash for each byte value. */
-    private static final long[] NUMBERS = new long[256];
-
-    static {
-        for (int i = 0; i < NUMBERS.length; i++) {
-            NUMBERS[i] = mix(i + 1);
-        }
-    }
-
     /**
      * The application's digest may use at most 1 / {@code DIGEST_SHARE} of the apply thread's time, so that computing
      * digests does not keep a lagging member from making progress.
@@ -48,6 +39,7 @@ public final class DigestAccumulator {
     private long from;
     private long commands;
     private long resultsDigest;
+    private boolean hasUnknown; // a result of the current interval has no hash
 
     private short[] marks = new short[1];
     private long[] slots = new long[1];
@@ -91,6 +83,7 @@ public final class DigestAccumulator {
                     last.slot(),
                     hasResults ? commands : 0,
                     hasResults ? resultsDigest : 0,
+                    hasUnknown,
                     hasResults ? marks() : Bytes.EMPTY,
                     hasResults ? marked() : List.of(),
                     digest(last),
@@ -100,6 +93,7 @@ public final class DigestAccumulator {
         from = last.slot() + 1;
         commands = 0;
         resultsDigest = 0;
+        hasUnknown = false;
         marked = 0;
         between = 1;
     }
@@ -109,9 +103,10 @@ public final class DigestAccumulator {
         isComplete = false;
     }
 
-    /** Adds the result of an executed command. */
-    void addResult(long slot, long session, long sequence, Bytes result) {
-        resultsDigest = mix(resultsDigest + slot + content(result));
+    /** Adds the result of an executed command, given its hash from {@link ResponseHasher}. */
+    void addResult(long slot, long session, long sequence, long hash) {
+        resultsDigest = mix(resultsDigest + slot + hash);
+        hasUnknown |= hash == ResponseHasher.UNKNOWN;
         commands++;
         if (commands % between == 0) {
             marks[marked] = (short) resultsDigest;
@@ -153,20 +148,6 @@ public final class DigestAccumulator {
      */
     public void keepMarks(int most) {
         marksMax = most;
-    }
-
-    /**
-     * Hashes a result. The hash ignores the order of the bytes, because each process encodes the elements of a {@code
-     * Set.of} or a map of enums in a different order. Any single flipped bit changes the hash.
-     */
-    private static long content(Bytes result) {
-        byte[] array = result.array();
-        int end = result.offset() + result.length();
-        long sum = result.length();
-        for (int i = result.offset(); i < end; i++) {
-            sum += NUMBERS[array[i] & 0xff];
-        }
-        return sum;
     }
 
     /** Mixes the bits with the finalizer of SplitMix64. */

@@ -73,6 +73,8 @@ public final class Execution<C, R> implements SlotExecution {
     private final GroupMetadata metadata = new GroupMetadata();
     private final GroupLocks locks;
     private final ExecutedHistory history = new ExecutedHistory();
+    private final ResponseHasher<R> responseHasher;
+    private final RunningChecksum responses = new RunningChecksum();
     private final StateIdentity identity;
     private final Watches watches = new Watches();
     private final LogEvents events;
@@ -109,6 +111,7 @@ public final class Execution<C, R> implements SlotExecution {
         this.commandCodec = commands;
         this.hasFastDecode = commands.isCheap();
         this.responseEncoder = new ResponseEncoder<>(results);
+        this.responseHasher = new ResponseHasher<>(this.stateMachine, responseEncoder);
         this.sessions = sessions;
         this.levels = levels;
         this.members = members;
@@ -175,6 +178,11 @@ public final class Execution<C, R> implements SlotExecution {
         return history;
     }
 
+    /** {@return the checksum of the responses} */
+    public RunningChecksum responses() {
+        return responses;
+    }
+
     /** Enables digests of the state machine's results and state. Must be called before the apply thread starts. */
     public void enableDigests(DigestAccumulator by) {
         digestAccumulator = by;
@@ -229,6 +237,7 @@ public final class Execution<C, R> implements SlotExecution {
                             : FeatureLevels.MEMBERS);
         }
         history.add(slot, value);
+        responses.endSlot(slot);
         if (durable != null) {
             durable.executed(slot, entries(slot, sessions.takeChanges()));
             Thread.interrupted();
@@ -298,8 +307,15 @@ public final class Execution<C, R> implements SlotExecution {
         }
         boolean isEnabled = levels.now().covers(FeatureLevels.LOCKS);
         LockReply reply = locks.execute(sessions.logTimeMillis(), command.sequence(), update, isEnabled);
-        if (reply != null && digestAccumulator != null) {
-            digestAccumulator.addResult(slot, command.session(), command.sequence(), Bytes.wrap(reply.encode()));
+        if (reply != null) {
+            addResponse(slot, command, ResponseHasher.hash(Bytes.wrap(reply.encode())));
+        }
+    }
+
+    private void addResponse(long slot, CommandReader command, long hash) {
+        responses.add(hash);
+        if (digestAccumulator != null) {
+            digestAccumulator.addResult(slot, command.session(), command.sequence(), hash);
         }
     }
 
@@ -341,9 +357,6 @@ public final class Execution<C, R> implements SlotExecution {
                         }
                         appliedCommands++;
                         Bytes result = apply(at, command);
-                        if (digestAccumulator != null) {
-                            digestAccumulator.addResult(at.slot(), command.session(), command.sequence(), result);
-                        }
                         sessions.putResult(command.session(), command.sequence(), result);
                         deliverResult(command, result, resultSink);
                     }
@@ -407,7 +420,9 @@ public final class Execution<C, R> implements SlotExecution {
         if (!watches.isEmpty()) {
             watches.changed(topic(decoded));
         }
-        return responseEncoder.encode(result);
+        Bytes encoded = responseEncoder.encode(result);
+        addResponse(at.slot(), command, responseHasher.hash(result, encoded));
+        return encoded;
     }
 
     private C decode(Bytes command) {
@@ -477,6 +492,7 @@ public final class Execution<C, R> implements SlotExecution {
         long id = identity.instanceId();
         List<Bytes> records = locks.capture();
         Bytes encoded = history.digest().appendTo(locks.appendTo(metadata.encode(), records.size()));
+        encoded = responses.appendTo(encoded, slot);
         return new CapturedState(
                 slot, sessions.capture(), levels.now(), members.changed(), id, encoded, records, snapshot(slot));
     }
@@ -527,6 +543,7 @@ public final class Execution<C, R> implements SlotExecution {
         identity.snapshotRestored(header.instanceId());
         metadata.restore(header.slot(), header.metadata());
         history.restore(header.slot(), header.metadata());
+        responses.restore(header.slot(), header.metadata());
         try {
             locks.restore(header.metadata(), LockMetadata.readRecords(header, in));
             if (durable == null) {

@@ -89,6 +89,15 @@ final class InterruptClearingMachine<C, R> implements StateMachine<C, R>, StateM
     }
 
     @Override
+    public R comparable(R response) {
+        try {
+            return machine.comparable(response);
+        } finally {
+            InterruptFlag.clear();
+        }
+    }
+
+    @Override
     public OptionalLong digest(Context at) {
         try {
             return machine.digest(at);

@@ -15,6 +15,7 @@ import java.util.OptionalLong;
  * @param upTo the last slot
  * @param commands the number of hashed results; 0 if this node has not executed all commands of the interval
  * @param resultsDigest the hash of these results
+ * @param hasUnknown whether a result could not be encoded. Another build may have repaired that
  * @param marks samples of the running hash (its low 2 bytes), taken after every n-th command for a fixed n
  * @param marked the commands at which the samples were taken, in the same order as the samples
  * @param state the digest of the state after the interval, if the application provides one
@@ -25,6 +26,7 @@ public record IntervalDigest(
         long upTo,
         long commands,
         long resultsDigest,
+        boolean hasUnknown,
         Bytes marks,
         List<ExecutedCommand> marked,
         OptionalLong state,
@@ -48,9 +50,11 @@ public record IntervalDigest(
      * Builds the message that reports these digests to other members.
      *
      * @param program the fingerprint of the code that this node runs
+     * @param format the {@linkplain ResponseHasher#format format} of this node's hashes
      */
-    public ControlMessage.ReplicaDigest digest(long program) {
-        return new ControlMessage.ReplicaDigest(upTo, program, commands, resultsDigest, marks, state, history, false);
+    public ControlMessage.ReplicaDigest digest(long program, int format) {
+        return new ControlMessage.ReplicaDigest(
+                upTo, program, commands, resultsDigest, hasUnknown ? 0 : format, marks, state, history, false);
     }
 
     /**

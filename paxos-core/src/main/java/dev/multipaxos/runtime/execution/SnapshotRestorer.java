@@ -160,7 +160,7 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
      * Discards the snapshot. A failure to discard it is only logged, so that the caller still learns that the state
      * machine is partly restored. After such a failure, the snapshot may remain stored as an unverified snapshot.
      */
-    private boolean dismiss(SnapshotStore.Id id) {
+    public boolean dismiss(SnapshotStore.Id id) {
         try {
             return store.dismiss(id, true);
         } catch (StorageException e) {

@@ -88,6 +88,7 @@ public final class GroupAssembly {
 
         JournalWriter journal =
                 new JournalWriter(settings.storage(), settings.group(), recovered.journalMetadata(), mailbox);
+        journal.carry(context.execution().responses()::latest, recovered.checkedUpTo());
         JournalQueue storage = environment.journal(journal, mailbox::poke, new JournalContext());
         PeerAssembly peers = new PeerAssembly(context, start, recovered, journal);
         ApplyAssembly apply = new ApplyAssembly(context, recovered, slots);

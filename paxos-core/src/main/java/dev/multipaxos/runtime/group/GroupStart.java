@@ -2,10 +2,12 @@ package dev.multipaxos.runtime.group;
 
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.config.GroupConfig;
+import dev.multipaxos.runtime.divergence.BuildFingerprint;
 import dev.multipaxos.runtime.environment.Environment;
 import dev.multipaxos.runtime.execution.ChosenMembers;
 import dev.multipaxos.runtime.execution.ClusterFeatureLevels;
 import dev.multipaxos.runtime.execution.Execution;
+import dev.multipaxos.runtime.execution.ResponseHasher;
 import dev.multipaxos.runtime.execution.ResultSink;
 import dev.multipaxos.runtime.execution.SlotExecution;
 import dev.multipaxos.runtime.journal.CorruptionReporter;
@@ -70,6 +72,10 @@ public final class GroupStart {
 
     private GroupStart() {}
 
+    static int responseFormat(GroupConfig<?, ?> settings, Wiring wiring) {
+        return ResponseHasher.format(settings.stateMachine(), settings.options().responseFormat, wiring.javaVersion());
+    }
+
     /**
      * Opens a member. The storage is closed again if the start fails after opening it.
      *
@@ -95,6 +101,16 @@ public final class GroupStart {
                     new Sessions(wiring.sessions()),
                     new ClusterFeatureLevels(settings.node(), BootstrapCheck.levels(settings, bootstrap)),
                     new ChosenMembers(ProtocolNumbers.configuration(bootstrap)));
+            // A store has recorded the effects of a replay before they could be checked.
+            if (!execution.isDurable() && !execution.isWitness()) {
+                BuildFingerprint build = environment.program();
+                execution
+                        .responses()
+                        .enable(
+                                responseFormat(settings, wiring),
+                                Long.hashCode(identity.storageId() + identity.bootCount()),
+                                build.isKnown() ? Long.hashCode(build.id()) | 1 : 0);
+            }
             progress.beforeReplay().accept(execution);
             SlotExecution slots = wiring.execution(execution);
             Mailbox<EventDispatcher> mailbox = new Mailbox<>(settings.limits().arrivingBytes());

@@ -200,14 +200,17 @@ final class PeerMessageDispatcher implements PeerFrames {
      * declared such data. That data is not in the log. A node that joins a cluster with durable state machines
      * therefore begins with a snapshot, and never replays the log from slot 1.
      *
-     * @return true if the message requests or carries slot 1 for such a joining node, and so must not be passed to the
+     * <p>Any other member without state begins with this node's verified snapshot, if there is one. It would otherwise
+     * replay commands that this node no longer checks, with code that may have changed (decision 118).
+     *
+     * @return true if the message requests or carries slot 1 for such a node, and so must not be passed to the
      *     protocol
      */
     private boolean replacesFirstSlot(int from, Message message) {
         if (message instanceof Message.CatchUpRequest request
                 && request.fromSlot() == 1
-                && parts.apply().isDurable()
-                && !identity.isInitialMember(from)) {
+                && ((parts.apply().isDurable() && !identity.isInitialMember(from))
+                        || startsFromSnapshot(from, request))) {
             parts.transfers().onMissing(from, 1);
             return true;
         }
@@ -215,6 +218,13 @@ final class PeerMessageDispatcher implements PeerFrames {
                 && accept.slot() == 1
                 && (parts.apply().isDurable() || parts.apply().isWitness())
                 && !identity.isInitialMember(self);
+    }
+
+    /** A request that is not in parts comes from the change feed, which needs the log itself. */
+    private boolean startsFromSnapshot(int from, Message.CatchUpRequest request) {
+        return request.inParts()
+                && parts.snapshots().hasVerified()
+                && !parts.network().isWitness(from);
     }
 
     /**

@@ -141,6 +141,7 @@ final class ProtocolAssembly {
         return new DivergenceDetector(
                 context.node(),
                 millis > 0 && hasState ? context.environment().program() : new BuildFingerprint(0, false),
+                GroupStart.responseFormat(context.settings(), context.wiring()),
                 millis * 1_000_000 / 2,
                 context.execution().history(),
                 member,

@@ -39,6 +39,11 @@ public interface Wiring {
         return 10_000;
     }
 
+    /** {@return the feature version of Java, which is a part of the format of the checksums of responses} */
+    default int javaVersion() {
+        return Runtime.version().feature();
+    }
+
     /**
      * Returns the protocol parameters to use.
      *
@@ -103,7 +108,7 @@ public interface Wiring {
         return HostedReplicas.NONE;
     }
 
-    /** {@return whether a host's catalog must pause proposing because of a backup} Event loop only. */
+    /** {@return whether a host's catalog must pause proposing, for a backup or at its start} Event loop only. */
     default boolean isPaused(long nowNanos) {
         return false;
     }

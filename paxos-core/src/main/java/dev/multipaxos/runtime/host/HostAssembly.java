@@ -41,7 +41,8 @@ record HostAssembly(
         Callbacks callbacks,
         ListenerQueue<HostListener> listeners,
         GroupWarnings warnings,
-        ProposalPause pause) {
+        ProposalPause pause,
+        VersionGate versionGate) {
 
     GroupRuntime<CatalogCommand, CatalogResult> catalogNode() {
         return catalogRuntime.group();

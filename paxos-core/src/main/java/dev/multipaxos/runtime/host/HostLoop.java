@@ -14,6 +14,7 @@ import dev.multipaxos.runtime.host.monitor.GroupSample;
 import dev.multipaxos.runtime.host.monitor.HostMonitor;
 import dev.multipaxos.runtime.host.workers.WorkerPool;
 import dev.multipaxos.runtime.host.workers.WorkerPools;
+import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.loop.StopReason;
@@ -103,6 +104,7 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source, Re
     private final AtomicReference<@Nullable StopReason> ending = new AtomicReference<>();
 
     private volatile @Nullable Thread thread; // The thread that runs the turns.
+    private volatile List<JournalWriter> lastWriters = List.of();
     private volatile long runningNanos;
     private long nowNanos;
     private long tickedNanos;
@@ -617,12 +619,25 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source, Re
         return ending.get();
     }
 
+    /** {@return the journal writers of the catalog and the groups that were running when the loop ended} */
+    List<JournalWriter> lastWriters() {
+        return lastWriters;
+    }
+
     @Override
     public void ended() {
         StopReason why = Objects.requireNonNull(ending.get(), "the loop ended without a stop reason");
         Throwable cause = why.cause();
         try {
             parts.mailbox().close();
+            lastWriters = Stream.concat(
+                            Stream.of(parts.catalogNode()),
+                            groupReconciler.all().stream()
+                                    .map(HostedGroup::running)
+                                    .filter(Objects::nonNull)
+                                    .map(HostedGroup.Open::node))
+                    .map(member -> member.assembly().storage().writer())
+                    .toList();
             groupReconciler.all().forEach(group -> group.stop(cause));
             catalog.stop(cause);
             conditionWaiters.failAll(why, nowNanos);

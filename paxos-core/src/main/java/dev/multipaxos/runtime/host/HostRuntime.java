@@ -42,6 +42,7 @@ import dev.multipaxos.runtime.node.NodeStart;
 import dev.multipaxos.runtime.node.NodeThreads;
 import dev.multipaxos.runtime.node.RepairBeforeClose;
 import dev.multipaxos.runtime.node.TransportThreadLoop;
+import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.runtime.snapshot.Throttle;
 import dev.multipaxos.runtime.startup.ClusterDiscovery;
 import dev.multipaxos.runtime.startup.Launcher;
@@ -50,6 +51,7 @@ import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.util.OneLineLog;
+import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.CatalogCommand.CatalogResult;
 import dev.multipaxos.wire.catalog.GroupEntry;
@@ -90,6 +92,20 @@ public final class HostRuntime {
         this.threads = new NodeThreads(parts.self(), parts.settings().loader());
         loop.catalog().checkRole();
         loop.groupReconciler().follow();
+        if (parts.settings().options().version
+                > parts.catalogNode().levels().now().version()) {
+            PeerNetwork network = parts.catalogNode().network();
+            parts.versionGate()
+                    .await(loop.groupReconciler().all().stream()
+                            .filter(HostedGroup::isReplaying)
+                            .toList());
+            if (parts.versionGate().isClosed()) {
+                network.gate()
+                        .refuseMembers(RefusalTexts.starting(
+                                parts.catalogNode().identity().contact().address()));
+                parts.versionGate().whenOpen(network::admitMembers);
+            }
+        }
     }
 
     /** Starts a host like {@link #start}, but in the background if the host must first find its cluster. */
@@ -192,10 +208,11 @@ public final class HostRuntime {
                     + ": specify an id that was never used, with join(new Member(id, address), …)");
         }
         ProposalPause pause = new ProposalPause();
+        VersionGate versionGate = new VersionGate();
         NodeRuntime<CatalogCommand, CatalogResult> node = NodeRuntime.open(completed, new Wiring() {
             @Override
             public boolean isPaused(long nowNanos) {
-                return pause.isOn(nowNanos);
+                return pause.isOn(nowNanos) || versionGate.isClosed();
             }
 
             @Override
@@ -242,7 +259,8 @@ public final class HostRuntime {
                 new ListenerQueue<>(
                         "host", completed.node(), settings.listener(), QUEUED_EVENTS_MAX, warnings.context("")),
                 warnings,
-                pause);
+                pause,
+                versionGate);
     }
 
     private void run() {
@@ -358,7 +376,7 @@ public final class HostRuntime {
         if (!released) {
             released = true;
             parts.workerPools().drain();
-            StorageShutdown.close(parts.settings().storage(), loop.stopReason());
+            StorageShutdown.close(parts.settings().storage(), loop.lastWriters(), loop.stopReason());
             LOG.info("host {} is closed", parts.self());
         }
     }

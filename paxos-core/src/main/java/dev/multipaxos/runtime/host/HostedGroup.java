@@ -19,6 +19,7 @@ import dev.multipaxos.runtime.host.workers.WorkerPools;
 import dev.multipaxos.runtime.loop.GroupBudget;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.snapshot.Snapshots;
+import dev.multipaxos.runtime.startup.ReplayMismatch;
 import dev.multipaxos.runtime.store.LostData;
 import dev.multipaxos.runtime.store.StoreLifecycle;
 import dev.multipaxos.spi.DiskSpace;
@@ -72,6 +73,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     private volatile @Nullable Throwable failure;
 
     private boolean isStalled;
+    private boolean hasBegunToOpen;
 
     HostedGroup(HostLoop loop, HostAssembly host, HostedType<S, C, R> type, GroupEntry entry, Placement own) {
         this.loop = loop;
@@ -293,8 +295,14 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         return isStopped;
     }
 
+    /** {@return whether the replica has begun a replay whose responses are checked} */
+    boolean isReplaying() {
+        return hasBegunToOpen && storeLifecycle == null && !isWitness();
+    }
+
     /** Creates the state machine and replays the log, on a thread that may run application code. */
     void open() {
+        hasBegunToOpen = true;
         GroupStorage part = host.journal().part(own.number());
         part.name(entry.name());
         host.workerPools()
@@ -324,7 +332,10 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
                                                 storeLifecycle)));
                         OperatorRequests.registerHandlers(made.node().assembly().admin());
                         part.opened(this);
-                        host.mailbox().add(ignored -> run(made, part));
+                        host.mailbox().add(ignored -> {
+                            host.versionGate().whenOpen(() -> run(made, part));
+                            host.versionGate().onReplayed(this);
+                        });
                     }
                 })
                 .scheduleAfterPush();
@@ -377,6 +388,9 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
             throw error;
         } else if (isStopped) {
             return;
+        } else if (cause instanceof ReplayMismatch && host.versionGate().isClosed()) {
+            loop.stop(new IllegalStateException(prefix() + cause.getMessage(), cause));
+            return;
         } else if (cause instanceof PaxosException.StorageRefused refused
                 && refused.reason() == PaxosException.StorageRefused.Reason.REMOVED) {
             stop(null);
@@ -389,7 +403,8 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
             // Log the store's own message, which states the remedy. The usual advice may not apply, because the store
             // may be shared with other groups.
             LOG.error("stopped on host {}: {}", own.host(), store.getMessage(), cause);
-        } else if (cause instanceof PaxosException.StorageRefused) { // A restart would be refused too.
+        } else if (cause instanceof PaxosException.StorageRefused || cause instanceof ReplayMismatch) {
+            // The message has the remedy, and a restart would fail too.
             LOG.error("stopped on host {}; the other groups continue: {}", own.host(), cause.getMessage(), cause);
         } else {
             LOG.error(
@@ -429,6 +444,9 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
             view.stopped();
         }
         room.close();
+        if (!loop.isStopping()) {
+            host.versionGate().onReplayed(this);
+        }
         if (storeLifecycle != null) {
             host.workerPools()
                     .largeSnapshots()

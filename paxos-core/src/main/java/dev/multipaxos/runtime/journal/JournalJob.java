@@ -132,8 +132,9 @@ public final class JournalJob extends JournalQueue implements Job, JournalWrites
     public void append(Record record, Ballot promised) {
         int bytes = bytes(record);
         backlogBytes.addAndGet(bytes);
+        Task append = writer.appending(record, promised);
         tasks.add(() -> {
-            writer.append(record, promised);
+            append.run();
             pace.write(bytes);
             backlogBytes.addAndGet(-bytes);
         });

@@ -5,6 +5,7 @@ import dev.multipaxos.core.Record;
 import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.util.SettlingVisitor;
 import dev.multipaxos.wire.Contact;
+import dev.multipaxos.wire.ResponseChecksum;
 import dev.multipaxos.wire.stored.BootstrapConfirmedRecord;
 import dev.multipaxos.wire.stored.Contacts;
 import dev.multipaxos.wire.stored.LeaseLimit;
@@ -21,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * Journal state that belongs to no slot, and must therefore be appended again before the segments that contain it are
  * deleted. The protocol's part of this state is the promise, the end of the chosen prefix, and the slot of the last
  * installed snapshot. The rest is held in runtime records: the storage ids and addresses of the peers, whether the
- * other initial members have confirmed this node's storage id, and the maximum duration of granted leases. Owned by the
- * thread that reads or writes the journal.
+ * other initial members have confirmed this node's storage id, and the maximum duration of granted leases. The last
+ * checksum of the responses is kept here too. Owned by the thread that reads or writes the journal.
  */
 public final class JournalMetadata {
     /** Further ranges of intact slots are forgotten, and those slots are checked or copied again after a restart. */
@@ -38,6 +39,7 @@ public final class JournalMetadata {
     private @Nullable BootstrapConfirmedRecord bootstrapConfirmedRecord;
     private long leaseNanosMax;
     private @Nullable Contacts contacts;
+    private @Nullable ResponseChecksum responses;
 
     /**
      * A member of a cluster. The cluster is 0 if the record comes from an earlier library version, which stored no
@@ -81,6 +83,17 @@ public final class JournalMetadata {
             case LeaseLimit limit -> leaseNanosMax = limit.nanos();
             case Contacts known -> contacts = known;
         }
+    }
+
+    /** Records the checksum that a record in the journal carries. */
+    public void note(ResponseChecksum checksum) {
+        responses = checksum;
+    }
+
+    /** {@return the last checksum of responses; null if there is none} */
+    @Nullable
+    ResponseChecksum responses() {
+        return responses;
     }
 
     /** {@return the highest ballot promised} */

@@ -126,7 +126,7 @@ public abstract class JournalQueue implements Driver.Journal {
 
     /** Records that all slots up to {@code upTo} are chosen. The records of those slots must already be queued. */
     public void markChosen(long upTo) {
-        addSlowTask(() -> writer.restate(new Record.ChosenUpTo(upTo)));
+        addSlowTask(writer.marking(upTo));
         addSyncRequest();
         flush();
     }

@@ -12,11 +12,13 @@ import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.Requirement;
+import dev.multipaxos.wire.ResponseChecksum;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.stored.RuntimeRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,6 +73,9 @@ public final class JournalWriter {
     private volatile long trimmedUpTo;
     private volatile @Nullable Runnable onRequirementDropped;
     private LongSupplier retainedFrom = () -> Long.MAX_VALUE;
+    private Supplier<@Nullable ResponseChecksum> responses = () -> null;
+    private long checkedUpTo; // The checksums of earlier runs cover the responses up to this slot.
+    private long carriedUpTo; // The last slot of the last checksum of this run that was appended.
     private @Nullable LoopEvent<JournalEvents> afterBackfill; // sent after the next sync
 
     // The number of appended protocol records. Runtime records are not counted.
@@ -116,6 +121,18 @@ public final class JournalWriter {
     public void retainForCursors(LongSupplier firstSlot, long trimmedBefore) {
         retainedFrom = firstSlot;
         trimmedUpTo = trimmedBefore;
+    }
+
+    /**
+     * Makes the records of the chosen prefix carry the checksum of the responses, so that it needs no write of its own.
+     * Call this before the first record is written.
+     *
+     * @param latest supplies the checksum, on any thread
+     * @param recordedUpTo the slot up to which the journal already has checksums of the current format
+     */
+    public void carry(Supplier<@Nullable ResponseChecksum> latest, long recordedUpTo) {
+        responses = latest;
+        checkedUpTo = recordedUpTo;
     }
 
     // ---- published state
@@ -180,7 +197,61 @@ public final class JournalWriter {
 
     // ---- called by the job that drives the writer
 
-    /** Appends a protocol record. */
+    /**
+     * {@return the task that appends a protocol record} The event loop calls this. A checksum that is read now ends
+     * within the chosen prefix, so every replay that finds the checksum can also check it.
+     */
+    JournalQueue.Task appending(Record record, Ballot promised) {
+        if (!(record instanceof Record.ChosenUpTo prefix)) {
+            return () -> append(record, promised);
+        }
+        ResponseChecksum checksum = responses.get();
+        return () -> {
+            mark(prefix, takeIfNew(checksum), promised);
+            appended++;
+        };
+    }
+
+    private @Nullable ResponseChecksum takeIfNew(@Nullable ResponseChecksum checksum) {
+        if (checksum == null || checksum.upTo() <= carriedUpTo) {
+            return null;
+        }
+        carriedUpTo = checksum.upTo();
+        return checksum;
+    }
+
+    private void mark(Record.ChosenUpTo prefix, @Nullable ResponseChecksum checksum, Ballot promised)
+            throws StorageException {
+        records.append(prefix, checksum, promised);
+        journalMetadata.note(prefix);
+        unsynced = true;
+        if (checksum != null) {
+            journalMetadata.note(checksum);
+        }
+    }
+
+    /** {@return the task for {@link JournalQueue#markChosen}} The event loop calls this. */
+    JournalQueue.Task marking(long upTo) {
+        ResponseChecksum checksum = responses.get();
+        return () -> mark(new Record.ChosenUpTo(upTo), takeIfNew(checksum), journalMetadata.promised());
+    }
+
+    /**
+     * Appends the last checksum of the responses, after the member's threads have ended.
+     *
+     * @return false if the journal has it already
+     */
+    boolean finishResponses() throws StorageException {
+        ResponseChecksum checksum = takeIfNew(responses.get());
+        Record.ChosenUpTo prefix = journalMetadata.mark();
+        if (checksum == null || checksum.upTo() <= checkedUpTo || prefix == null || checksum.upTo() > prefix.slot()) {
+            return false;
+        }
+        mark(prefix, checksum, journalMetadata.promised());
+        return true;
+    }
+
+    /** Appends a protocol record without a checksum. */
     void append(Record written, Ballot promised) throws StorageException {
         Record record = written instanceof Record.Installed snapshot
                 ? journalMetadata.installing(snapshot.slot(), retainedFrom.getAsLong())
@@ -273,7 +344,10 @@ public final class JournalWriter {
             restatedFrom = storage.durablePosition();
             restate(journalMetadata.promise());
             restate(journalMetadata.snapshot());
-            restate(journalMetadata.mark());
+            Record.ChosenUpTo prefix = journalMetadata.mark();
+            if (prefix != null) {
+                mark(prefix, journalMetadata.responses(), journalMetadata.promised());
+            }
             for (RuntimeRecord record : journalMetadata.notes()) {
                 records.append(record, journalMetadata.promised());
                 unsynced = true;

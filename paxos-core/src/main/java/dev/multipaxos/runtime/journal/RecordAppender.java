@@ -5,8 +5,10 @@ import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.wire.ResponseChecksum;
 import dev.multipaxos.wire.stored.RecordCodec;
 import dev.multipaxos.wire.stored.RuntimeRecord;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes a group's records and appends them to the storage. All of a node's journal writes pass through this class.
@@ -28,6 +30,12 @@ public record RecordAppender(DurableStorage storage, int group) {
                 promised,
                 RecordCodec.head(record),
                 RecordCodec.body(record));
+    }
+
+    /** Appends the end of the chosen prefix, together with a checksum of responses if that is not null. */
+    void append(Record.ChosenUpTo prefix, @Nullable ResponseChecksum responses, Ballot promised)
+            throws StorageException {
+        append(RecordCodec.kind(prefix), 0, 0, promised, RecordCodec.head(prefix, responses), Bytes.EMPTY);
     }
 
     /**

@@ -47,7 +47,7 @@ public final class SharedWrites {
         public void append(Record record, Ballot promised) {
             int bytes = bytes(record);
             Part part = part();
-            part.tasks.add(() -> writer.append(record, promised));
+            part.tasks.add(writer.appending(record, promised));
             part.bytes += bytes;
             backlog += bytes;
             backlogBytes += bytes;

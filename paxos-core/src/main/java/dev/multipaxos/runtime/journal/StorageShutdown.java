@@ -6,6 +6,7 @@ import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.util.OneLineLog;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Closes the storage of a node or host whose storage thread has ended. */
@@ -14,11 +15,23 @@ public final class StorageShutdown {
 
     private StorageShutdown() {}
 
-    /** Records the end of the journal unless a failure has stopped the member, and closes the storage. */
-    public static void close(DurableStorage storage, @Nullable StopReason why) {
+    /**
+     * Records the last checksums of responses and the end of the journal, unless a failure has stopped the member. Then
+     * closes the storage.
+     *
+     * @param writers the writers of the groups that ran until the end
+     */
+    public static void close(DurableStorage storage, List<JournalWriter> writers, @Nullable StopReason why) {
         boolean wasInterrupted = InterruptFlag.clear(); // An interrupt would close the files.
         try {
             if (why != null && why.cause() == null) {
+                boolean hasAppended = false;
+                for (JournalWriter writer : writers) {
+                    hasAppended |= writer.finishResponses();
+                }
+                if (hasAppended) {
+                    storage.sync();
+                }
                 storage.recordEnd();
             }
         } catch (StorageException e) {

@@ -191,7 +191,9 @@ public final class NodeRuntime<C, R> {
     public void listen() throws IOException {
         environment.listensOn(settings.transport()
                 .start(settings.options().listenAddress(), settings.limits().frameBytes(), group.gate()));
-        group.network().addresses().begin();
+        if (!group.gate().refusesMembers()) {
+            group.network().addresses().begin();
+        }
     }
 
     /**
@@ -370,7 +372,7 @@ public final class NodeRuntime<C, R> {
         if (!released) {
             released = true;
             environment.storeLifecycle().close();
-            StorageShutdown.close(settings.storage(), group.stopReason());
+            StorageShutdown.close(settings.storage(), List.of(assembly.storage().writer()), group.stopReason());
             LOG.info("node {} is closed", settings.node());
         }
     }
@@ -386,7 +388,7 @@ public final class NodeRuntime<C, R> {
         assembly.transfers().ended();
         assembly.snapshotJob().ended();
         environment.storeLifecycle().close();
-        StorageShutdown.close(settings.storage(), group.stopReason());
+        StorageShutdown.close(settings.storage(), List.of(assembly.storage().writer()), group.stopReason());
     }
 
     /**

@@ -13,6 +13,7 @@ import dev.multipaxos.wire.peer.HelloCodec;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Receives the node's incoming traffic from the transport. Performs handshakes and puts incoming frames into the
@@ -93,6 +94,7 @@ public final class PeerGate implements Transport.Receiver {
     private final JournalWriter storage;
     private final Mailbox<? extends PeerEvents> mailbox;
     private final Set<Integer> connected = new TreeSet<>(); // guarded by itself
+    private volatile @Nullable String refusalOfMembers;
 
     public PeerGate(Handshake handshake, JournalWriter storage, Mailbox<? extends PeerEvents> mailbox) {
         this.handshake = handshake;
@@ -107,6 +109,10 @@ public final class PeerGate implements Transport.Receiver {
 
     @Override
     public Transport.Verdict onHello(int expectedPeer, String remote, Bytes hello) {
+        String refusal = refusalOfMembers;
+        if (refusal != null && isMember(hello)) {
+            return Transport.Verdict.refused(refusal);
+        }
         Transport.Verdict verdict = handshake.judge(expectedPeer, remote, hello);
         // An inbound connection must not be able to stop the node.
         Hello.Refusal exclusion = expectedPeer == 0 ? null : handshake.exclusion(hello);
@@ -116,6 +122,23 @@ public final class PeerGate implements Transport.Receiver {
             mailbox.add(new HandshakeCompleted(member(hello)));
         }
         return verdict;
+    }
+
+    /** Refuses the connections of members with this reason, or admits them if it is null. Clients may connect. */
+    public void refuseMembers(@Nullable String reason) {
+        refusalOfMembers = reason;
+    }
+
+    public boolean refusesMembers() {
+        return refusalOfMembers != null;
+    }
+
+    private static boolean isMember(Bytes hello) {
+        try {
+            return HelloCodec.decode(hello) instanceof Hello.Member;
+        } catch (WireException e) {
+            return false; // The handshake refuses it, with the reason.
+        }
     }
 
     private static Hello.Member member(Bytes hello) {

@@ -80,6 +80,12 @@ public final class PeerNetwork {
         handshake.forgetRemoved(this::isConnected);
     }
 
+    /** Begins to accept the connections of members, and to connect to them. */
+    public void admitMembers() {
+        gate.refuseMembers(null);
+        addresses.begin();
+    }
+
     /** Handles a membership change. */
     public void follow(Register register) {
         handshake.follow(register);

@@ -254,6 +254,11 @@ public final class Snapshots implements Deadlines.Task {
         return distrustsRestore;
     }
 
+    /** {@return whether this node has a verified snapshot, and no reason to distrust it} */
+    public boolean hasVerified() {
+        return trim.snapshotSlot() > 0 && !trim.isDiscarded(trim.snapshotSlot()) && !distrustsRestore;
+    }
+
     /** {@return the retention settings of the process} */
     public Retention retention() {
         return trim.retention();

@@ -9,6 +9,7 @@ import dev.multipaxos.runtime.journal.JournalMetadata;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.util.SettlingVisitor;
 import dev.multipaxos.util.SkippingVisitor;
+import dev.multipaxos.wire.ResponseChecksum;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.stored.PeerStorageRecord;
 import dev.multipaxos.wire.stored.RecordCodec;
@@ -28,6 +29,7 @@ final class JournalAtStart implements SkippingVisitor, SettlingVisitor {
     private final @Nullable StorageException refusal;
     private final boolean restored;
     private final StoreCheck store;
+    private final ReplayCheck responses;
     private final JournalMetadata journalMetadata = new JournalMetadata();
     private final JournalGrowth growth = new JournalGrowth();
     private long damagedUpTo = -1;
@@ -48,6 +50,7 @@ final class JournalAtStart implements SkippingVisitor, SettlingVisitor {
      * @param restored whether the journal begins with another cluster's chosen values, which do not count as votes of
      *     this node
      * @param store compares the records with the state machine's own store
+     * @param responses receives the checksums of responses
      */
     JournalAtStart(
             long beginSlot,
@@ -55,7 +58,9 @@ final class JournalAtStart implements SkippingVisitor, SettlingVisitor {
             Replay replay,
             @Nullable StorageException refusal,
             boolean restored,
-            StoreCheck store) {
+            StoreCheck store,
+            ReplayCheck responses) {
+        this.responses = responses;
         this.store = store;
         this.beginSlot = beginSlot;
         this.needsAll = mayFallBack || refusal != null || store.needsWholeJournal();
@@ -121,6 +126,11 @@ final class JournalAtStart implements SkippingVisitor, SettlingVisitor {
             voted |= !(record instanceof Record.Installed) && !(restored && isChoice(record));
             journalMetadata.note(record);
             replay.record(record);
+            ResponseChecksum checksum = RecordCodec.responses(kind, body);
+            if (checksum != null) {
+                journalMetadata.note(checksum);
+                responses.onStored(checksum);
+            }
         }
     }
 

@@ -15,6 +15,7 @@ import dev.multipaxos.runtime.snapshot.InitialSnapshotState;
  * @param journalMetadata the journal state that belongs to no slot
  * @param initialSnapshotState the initial state for snapshot management
  * @param confirmed whether the node may vote without waiting for the other initial members to confirm its storage id
+ * @param checkedUpTo the slot up to which the replay has agreed with the journal's last checksum of responses
  */
 public record RecoveredState(
         NodeIdentity identity,
@@ -22,7 +23,8 @@ public record RecoveredState(
         SlotRanges lost,
         JournalMetadata journalMetadata,
         InitialSnapshotState initialSnapshotState,
-        boolean confirmed) {
+        boolean confirmed,
+        long checkedUpTo) {
 
     /**
      * {@return the slot up to which chosen values must not be read from the journal} When a node installs another

@@ -27,6 +27,8 @@ final class StateRestorer {
     private final SnapshotStore store;
     private final SnapshotRestorer reader;
     private final ReplacementAdvice advice;
+    private SnapshotStore.@Nullable Id unverified; // The restored snapshot, if it is unverified.
+    private boolean isWhole; // Whether the state machine has read all of that snapshot.
 
     /**
      * Creates a restorer.
@@ -78,9 +80,8 @@ final class StateRestorer {
                 }
                 return new StateAtStart(restored.slot(), restored);
             }
-        } catch (UncheckedIOException e) { // the state machine is partly restored
-            throw new StorageException(
-                    StorageException.Code.IO_FAILED, "node " + settings.node() + ": " + e.getMessage(), e);
+        } catch (UncheckedIOException e) {
+            throw partlyRestored(e);
         } catch (StorageException e) {
             if (!isUnusable(e)) {
                 throw e;
@@ -144,9 +145,8 @@ final class StateRestorer {
     }
 
     /**
-     * Restores the unverified snapshot, if there is one. A snapshot is unverified until it has been restored
-     * successfully. If the state machine reads the whole snapshot, the snapshot is promoted to a verified snapshot.
-     * Otherwise {@link Snapshots} decides whether to keep it.
+     * Restores the unverified snapshot, if there is one. The replay then decides whether it is {@linkplain #promote
+     * promoted} or {@linkplain #dismiss dismissed}.
      *
      * @return the snapshot; null if none is usable, in which case the previous snapshot and the log hold the whole
      *     state
@@ -165,10 +165,37 @@ final class StateRestorer {
             LOG.warn("the snapshot of slot {} cannot be used, and the log is executed instead", id.slot(), e);
             return null;
         }
-        if (tried.unreadBytes() == 0) {
-            reader.settle(id);
-        }
+        unverified = id;
+        isWhole = tried.unreadBytes() == 0;
         return tried;
+    }
+
+    /**
+     * Promotes the restored snapshot, because the replay after it has agreed. If the state machine has left a part
+     * unread, {@link Snapshots} decides instead.
+     */
+    void promote() throws StorageException {
+        try {
+            if (unverified != null && isWhole) {
+                reader.settle(unverified);
+            }
+        } catch (UncheckedIOException e) {
+            throw partlyRestored(e);
+        }
+    }
+
+    /** Dismisses the restored snapshot, because the replay after it differs, unless it has no fallback. */
+    ReplayMismatch.SnapshotFate dismiss() {
+        return unverified != null
+                        && trimmedUpTo <= SnapshotRestorer.soundUpTo(store, settings.group())
+                        && reader.dismiss(unverified)
+                ? ReplayMismatch.SnapshotFate.DISMISSED
+                : ReplayMismatch.SnapshotFate.KEPT;
+    }
+
+    private StorageException partlyRestored(UncheckedIOException e) {
+        return new StorageException(
+                StorageException.Code.IO_FAILED, "node " + settings.node() + ": " + e.getMessage(), e);
     }
 
     /**

@@ -106,10 +106,16 @@ public final class StorageRecovery {
         execution.identity().bindTo(opened.storageId(), initialBootstrap.cluster());
         importPending = store.importsData();
         long beforeNanos = time.nanoTime();
-        StateAtStart begin = restore(importPending ? store.slot() : stored, trimmedUpTo);
+        StateRestorer restorer = new StateRestorer(settings, start, execution, trimmedUpTo);
+        StateAtStart begin = restore(restorer, importPending ? store.slot() : stored);
         long restoreNanos = begin.snapshot().slot() == 0 ? 0 : time.nanoTime() - beforeNanos;
+        ReplayCheck responses = new ReplayCheck(
+                execution.responses(), begin.slot(), settings.limits().ring());
         Replay replay =
-                new Replay(begin.slot(), trimmedUpTo, execution.members().now(), this::execute);
+                new Replay(begin.slot(), trimmedUpTo, execution.members().now(), (slot, value) -> {
+                    execute(slot, value);
+                    responses.onExecuted(slot);
+                });
         BootstrapConfig.Origin origin = initialBootstrap.record().origin();
         boolean mayFallBack = begin.slot() < trimmedUpTo || begin.snapshot().unreadBytes() > 0;
         JournalAtStart journal = new JournalAtStart(
@@ -118,8 +124,14 @@ public final class StorageRecovery {
                 replay,
                 other ? initialBootstrap.refusal(settings.node()) : null,
                 origin != null,
-                store);
-        storage.replay(journal);
+                store,
+                responses);
+        try {
+            storage.replay(journal);
+        } catch (ReplayMismatch mismatch) {
+            mismatch.beganWith(begin.snapshot().slot(), restorer.dismiss());
+            throw mismatch;
+        }
         store.finish();
         boolean hasVoted = (begin.slot() > 0 && !store.importsData()) || journal.hasVoted();
         if (other && hasVoted) {
@@ -138,6 +150,7 @@ public final class StorageRecovery {
         }
         forgetRefusal();
         Durable durable = replay.finish();
+        restorer.promote();
         if (origin != null && !journal.isConfirmed() && isInitialMember(settings.node())) {
             checkRestored(origin, begin.slot(), durable.executed());
         }
@@ -184,7 +197,13 @@ public final class StorageRecovery {
                 journal.damagedUpTo(),
                 restoreNanos);
         return new RecoveredState(
-                identity, durable, replay.lost(), journalMetadata, initialSnapshotState, journal.isConfirmed());
+                identity,
+                durable,
+                replay.lost(),
+                journalMetadata,
+                initialSnapshotState,
+                journal.isConfirmed(),
+                responses.checkedUpTo());
     }
 
     private boolean isInitialMember(int node) {
@@ -283,8 +302,8 @@ public final class StorageRecovery {
         }
     }
 
-    private StateAtStart restore(long stored, long trimmedUpTo) throws StorageException {
-        StateAtStart begin = new StateRestorer(settings, start, execution, trimmedUpTo).restore(stored);
+    private StateAtStart restore(StateRestorer restorer, long stored) throws StorageException {
+        StateAtStart begin = restorer.restore(stored);
         executed.set(begin.slot() > 0);
         Thread.interrupted(); // if the application left the interrupt flag set, the file channels would be closed
         return begin;

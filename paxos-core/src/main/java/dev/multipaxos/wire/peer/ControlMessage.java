@@ -279,6 +279,7 @@ public sealed interface ControlMessage {
      * @param program a fingerprint of the application's code; digests with different fingerprints are not compared
      * @param commands the number of commands whose results are hashed; 0 if the digest does not cover results
      * @param results the checksum of these results
+     * @param resultsFormat the format of that hash; 0 if it can be compared only between equal programs
      * @param marks samples of the running checksum, which are used to locate the first result that differs between two
      *     members. Each sample is the last 2 bytes of the checksum. The samples are taken at regular intervals, and
      *     there are at most {@link #MARKS_MAX}
@@ -291,6 +292,7 @@ public sealed interface ControlMessage {
             long program,
             long commands,
             long results,
+            int resultsFormat,
             Bytes marks,
             OptionalLong state,
             HistoryDigest history,
@@ -302,7 +304,7 @@ public sealed interface ControlMessage {
         /** {@return a message that covers neither results nor state} */
         public static ReplicaDigest of(HistoryDigest history, boolean wantsResponse) {
             return new ReplicaDigest(
-                    history.upTo(), 0, 0, 0, Bytes.EMPTY, OptionalLong.empty(), history, wantsResponse);
+                    history.upTo(), 0, 0, 0, 0, Bytes.EMPTY, OptionalLong.empty(), history, wantsResponse);
         }
 
         /** {@return whether the message covers results or state, and not only the history} */

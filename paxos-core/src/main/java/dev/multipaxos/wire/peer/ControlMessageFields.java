@@ -123,6 +123,7 @@ final class ControlMessageFields {
                                 .setProgram(digest.program())
                                 .setCommands(digest.commands())
                                 .setResults(digest.results())
+                                .setResultsFormat(digest.resultsFormat())
                                 .setMarks(ByteString.copyFrom(digest.marks().toArray()))
                                 .setHasState(digest.state().isPresent())
                                 .setState(digest.state().orElse(0))
@@ -254,6 +255,7 @@ final class ControlMessageFields {
                 proto.getProgram(),
                 HeaderFields.notNegative("the number of commands", proto.getCommands()),
                 proto.getResults(),
+                proto.getResultsFormat(),
                 Bytes.wrap(proto.getMarks().toByteArray()),
                 proto.getHasState() ? OptionalLong.of(proto.getState()) : OptionalLong.empty(),
                 proto.getHistoryFrom() == 0

@@ -14,9 +14,11 @@ import dev.multipaxos.wire.HeaderFields;
 import dev.multipaxos.wire.HeaderWriter;
 import dev.multipaxos.wire.RegisterCodec;
 import dev.multipaxos.wire.Requirement;
+import dev.multipaxos.wire.ResponseChecksum;
 import dev.multipaxos.wire.Values;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.proto.JournalProto.AcceptedHead;
+import dev.multipaxos.wire.proto.JournalProto.ChosenUpToHead;
 import dev.multipaxos.wire.proto.JournalProto.ConfirmedHead;
 import dev.multipaxos.wire.proto.JournalProto.ContactsHead;
 import dev.multipaxos.wire.proto.JournalProto.InstalledHead;
@@ -43,6 +45,7 @@ public final class RecordCodec {
     private static final int VALUE = AcceptedHead.VALUE_FIELD_NUMBER;
     private static final int INTACT = InstalledHead.INTACT_FIELD_NUMBER;
 
+    private static final Parser<ChosenUpToHead> CHOSEN_UP_TO_HEAD = HeaderFields.parser(ChosenUpToHead.parser());
     private static final Parser<PinnedHead> PINNED_HEAD = HeaderFields.parser(PinnedHead.parser());
 
     /** The kind number of the runtime record {@link dev.multipaxos.wire.stored.BootstrapConfirmedRecord}. */
@@ -103,6 +106,30 @@ public final class RecordCodec {
             case Record.Promised promised -> head(0, promised.ballot(), null);
             case Record.Installed installed -> head(installed);
         };
+    }
+
+    /** Encodes the head of a record that also carries a checksum, which {@link #decode} skips. */
+    public static Bytes head(Record.ChosenUpTo prefix, @Nullable ResponseChecksum responses) {
+        return responses == null
+                ? head(prefix)
+                : HeaderFields.delimited(ChosenUpToHead.newBuilder()
+                        .setSlot(prefix.slot())
+                        .setResponses(responses.toProto())
+                        .build());
+    }
+
+    /** {@return the checksum that a record carries; null if it has none} */
+    public static @Nullable ResponseChecksum responses(int kind, Bytes bytes) throws WireException {
+        if (kind != RecordKind.RECORD_KIND_CHOSEN_UP_TO_VALUE) {
+            return null;
+        }
+        try {
+            CodedInputStream in = CodedInputStream.newInstance(bytes.array(), bytes.offset(), bytes.length());
+            Body.afterHeader(bytes, in).end();
+            return ResponseChecksum.of(CHOSEN_UP_TO_HEAD.parseFrom(in).getResponses());
+        } catch (IOException e) {
+            throw HeaderFields.invalid("record of kind " + kind, e);
+        }
     }
 
     private static Bytes head(Record.Installed installed) {

@@ -15,6 +15,9 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests how node 1 compares its digests with those of the other members. A digest summarizes a member's results for one
@@ -23,6 +26,7 @@ import org.junit.jupiter.api.Test;
 class DivergenceDetectorTest {
 
     private static final long PROGRAM = 17;
+    private static final int FORMAT = 3;
     private static final long TIMEOUT_NANOS = 5_000;
     private static final long HOUR = 3_600_000_000_000L;
 
@@ -80,11 +84,17 @@ class DivergenceDetectorTest {
     };
 
     private DivergenceDetector divergenceDetector = new DivergenceDetector(
-            1, new BuildFingerprint(PROGRAM, true), TIMEOUT_NANOS, new ExecutedHistory(), context, loop.deadlines());
+            1,
+            new BuildFingerprint(PROGRAM - FORMAT, true),
+            FORMAT,
+            TIMEOUT_NANOS,
+            new ExecutedHistory(),
+            context,
+            loop.deadlines());
 
     private static IntervalDigest interval(long upTo, long answers) {
         return new IntervalDigest(
-                upTo - 9, upTo, 10, answers, Bytes.EMPTY, List.of(), OptionalLong.empty(), HistoryDigest.NONE);
+                upTo - 9, upTo, 10, answers, false, Bytes.EMPTY, List.of(), OptionalLong.empty(), HistoryDigest.NONE);
     }
 
     private void own(long upTo, long answers) {
@@ -92,11 +102,11 @@ class DivergenceDetectorTest {
     }
 
     private void other(int node, long upTo, long answers) {
-        other(node, upTo, answers, PROGRAM);
+        other(node, upTo, answers, PROGRAM, FORMAT);
     }
 
-    private void other(int node, long upTo, long answers, long program) {
-        divergenceDetector.onDigest(node, interval(upTo, answers).digest(program), loop.nanoTime());
+    private void other(int node, long upTo, long answers, long program, int format) {
+        divergenceDetector.onDigest(node, interval(upTo, answers).digest(program, format), loop.nanoTime());
     }
 
     private void agree() {
@@ -109,7 +119,7 @@ class DivergenceDetectorTest {
     private void compareStates(long upTo, long own, long others) {
         divergenceDetector.onInterval(withState(upTo, own), loop.nanoTime());
         for (int node = 2; node <= 4; node++) {
-            divergenceDetector.onDigest(node, withState(upTo, others).digest(PROGRAM), loop.nanoTime());
+            divergenceDetector.onDigest(node, withState(upTo, others).digest(PROGRAM, FORMAT), loop.nanoTime());
         }
     }
 
@@ -224,11 +234,51 @@ class DivergenceDetectorTest {
     }
 
     @Test
-    void digests_from_a_different_build_cause_no_stop_and_no_report() {
+    void results_that_differ_from_a_majority_of_another_build_stop_the_member() {
+        own(20, 6);
+        for (int node = 2; node <= 4; node++) {
+            other(node, 20, 7, PROGRAM + 1, FORMAT);
+        }
+        assertThat(stops).hasSize(1);
+        assertThat(stops.getFirst()).hasMessageContainingAll("different builds", "at.version()", "responseFormat");
+    }
+
+    /** The previous release sends no format, and neither does a member that could not encode a result. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, FORMAT + 2})
+    void results_of_another_build_without_the_same_format_cause_no_stop_and_no_report(int format) {
         agree();
         own(20, 6);
         for (int node = 2; node <= 4; node++) {
-            other(node, 20, 7, PROGRAM + 1);
+            other(node, 20, 7, PROGRAM + 1, format);
+        }
+        pass(TIMEOUT_NANOS);
+        assertThat(stops).isEmpty();
+        assertThat(reports).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 1", "1, 0"})
+    void a_result_that_cannot_be_encoded_is_compared_only_between_equal_builds(long otherBuild, int expectedStops) {
+        divergenceDetector.onInterval(
+                new IntervalDigest(
+                        1, 10, 10, 6, true, Bytes.EMPTY, List.of(), OptionalLong.empty(), HistoryDigest.NONE),
+                loop.nanoTime());
+        for (int node = 2; node <= 4; node++) {
+            other(node, 10, 7, PROGRAM + otherBuild, FORMAT);
+        }
+        pass(TIMEOUT_NANOS);
+        assertThat(sentDigests.getFirst().resultsFormat()).isZero();
+        assertThat(stops).hasSize(expectedStops);
+        assertThat(reports).isEmpty();
+    }
+
+    @Test
+    void state_digests_of_another_build_cause_no_stop_and_no_report() {
+        compareStates(10, 6, 6);
+        divergenceDetector.onInterval(withState(20, 6), loop.nanoTime());
+        for (int node = 2; node <= 4; node++) {
+            divergenceDetector.onDigest(node, withState(20, 7).digest(PROGRAM + 1, FORMAT), loop.nanoTime());
         }
         pass(TIMEOUT_NANOS);
         assertThat(stops).isEmpty();
@@ -240,20 +290,18 @@ class DivergenceDetectorTest {
      * the members run the same classes.
      */
     @Test
-    void a_diverged_member_keeps_running_if_it_never_agreed_since_startup_or_its_build_is_unknown() {
+    void a_member_with_another_state_digest_keeps_running_if_it_never_agreed_since_startup_or_its_build_is_unknown() {
         compareStates(10, 6, 7);
         divergenceDetector = new DivergenceDetector(
                 1,
-                new BuildFingerprint(PROGRAM, false),
+                new BuildFingerprint(PROGRAM - FORMAT, false),
+                FORMAT,
                 TIMEOUT_NANOS,
                 new ExecutedHistory(),
                 context,
                 loop.deadlines());
-        agree();
-        own(20, 6);
-        for (int node = 2; node <= 4; node++) {
-            other(node, 20, 7);
-        }
+        compareStates(10, 6, 6);
+        compareStates(20, 6, 7);
         assertThat(stops).isEmpty();
         assertThat(reports).hasSize(2);
         assertThat(reports.get(0)).contains("has not agreed with the majority at any time since it was started");
@@ -297,7 +345,7 @@ class DivergenceDetectorTest {
     @Test
     void a_member_sends_its_digest_when_an_interval_ends() {
         own(10, 5);
-        assertThat(sentDigests).containsExactly(interval(10, 5).digest(PROGRAM));
+        assertThat(sentDigests).containsExactly(interval(10, 5).digest(PROGRAM, FORMAT));
     }
 
     @Test
@@ -307,7 +355,8 @@ class DivergenceDetectorTest {
         other(3, 10, 6);
         divergenceDetector.onDigest(
                 4,
-                new ReplicaDigest(10, PROGRAM, 9, 7, Bytes.EMPTY, OptionalLong.empty(), HistoryDigest.NONE, false),
+                new ReplicaDigest(
+                        10, PROGRAM, 9, 7, FORMAT, Bytes.EMPTY, OptionalLong.empty(), HistoryDigest.NONE, false),
                 loop.nanoTime());
         assertThat(reports.get(0))
                 .contains("members differ in the results of slots 1 to 10")
@@ -318,7 +367,7 @@ class DivergenceDetectorTest {
     void diverged_states_are_detected_even_if_the_results_are_equal() {
         for (long upTo = 10; upTo <= 20; upTo += 10) {
             for (int node = 2; node <= 4; node++) {
-                divergenceDetector.onDigest(node, withState(upTo, 10).digest(PROGRAM), loop.nanoTime());
+                divergenceDetector.onDigest(node, withState(upTo, 10).digest(PROGRAM, FORMAT), loop.nanoTime());
             }
             divergenceDetector.onInterval(withState(upTo, upTo), loop.nanoTime());
         }
@@ -330,6 +379,6 @@ class DivergenceDetectorTest {
 
     private static IntervalDigest withState(long upTo, long state) {
         return new IntervalDigest(
-                upTo - 9, upTo, 10, 5, Bytes.EMPTY, List.of(), OptionalLong.of(state), HistoryDigest.NONE);
+                upTo - 9, upTo, 10, 5, false, Bytes.EMPTY, List.of(), OptionalLong.of(state), HistoryDigest.NONE);
     }
 }

@@ -177,7 +177,7 @@ class HistoryCheckTest {
                     .onDigest(
                             peer,
                             new ReplicaDigest(
-                                    5, 7, 1, 7, Bytes.EMPTY, OptionalLong.empty(), HistoryDigest.NONE, false));
+                                    5, 7, 1, 7, 0, Bytes.EMPTY, OptionalLong.empty(), HistoryDigest.NONE, false));
         }
         executeUpTo(6);
         settle();

@@ -72,7 +72,7 @@ class DigestAccumulatorTest {
         DigestAccumulator digestAccumulator = digestAccumulator();
         digestAccumulator.end(at(0), HistoryDigest.NONE);
         for (int i = 0; i < answers.length; i++) {
-            digestAccumulator.addResult(i + 1, SESSION, 100 + i, Bytes.wrap(answers[i]));
+            digestAccumulator.addResult(i + 1, SESSION, 100 + i, ResponseHasher.hash(Bytes.wrap(answers[i])));
         }
         digestAccumulator.end(at(answers.length), HistoryDigest.NONE);
         return ended.get(ended.size() - 1);
@@ -130,7 +130,7 @@ class DigestAccumulatorTest {
             for (int other : new int[] {0, count / 3, count - 1}) {
                 byte[][] answers = zeros(count);
                 answers[other][0] = 1;
-                String named = own.firstDifference(interval(answers).digest(0));
+                String named = own.firstDifference(interval(answers).digest(0, 1));
                 if (count < 1_024) {
                     assertThat(named).isEqualTo("command " + (100 + other) + " of session 171 in slot " + (other + 1));
                 } else {
@@ -153,17 +153,17 @@ class DigestAccumulatorTest {
     @Test
     void a_member_reports_no_results_for_an_interval_that_it_executed_only_in_part() {
         DigestAccumulator digestAccumulator = digestAccumulator();
-        digestAccumulator.addResult(7, SESSION, 1, Bytes.EMPTY); // Execution started in the middle of the interval.
+        digestAccumulator.addResult(7, SESSION, 1, 0); // Execution started in the middle of the interval.
         digestAccumulator.end(at(7), HistoryDigest.NONE);
         assertThat(ended.get(0).commands()).isZero();
-        digestAccumulator.addResult(8, SESSION, 2, Bytes.EMPTY);
+        digestAccumulator.addResult(8, SESSION, 2, 0);
         digestAccumulator.skipped();
-        digestAccumulator.addResult(20, SESSION, 9, Bytes.EMPTY);
+        digestAccumulator.addResult(20, SESSION, 9, 0);
         digestAccumulator.end(at(20), HistoryDigest.NONE);
         assertThat(ended.get(1))
                 .isEqualTo(new IntervalDigest(
-                        8, 20, 0, 0, Bytes.EMPTY, List.of(), OptionalLong.of(20), HistoryDigest.NONE));
-        digestAccumulator.addResult(21, SESSION, 10, Bytes.EMPTY);
+                        8, 20, 0, 0, false, Bytes.EMPTY, List.of(), OptionalLong.of(20), HistoryDigest.NONE));
+        digestAccumulator.addResult(21, SESSION, 10, 0);
         digestAccumulator.end(at(21), HistoryDigest.NONE);
         assertThat(ended.get(2).commands()).isEqualTo(1);
     }

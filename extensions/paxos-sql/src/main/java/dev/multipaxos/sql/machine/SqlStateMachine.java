@@ -4,6 +4,7 @@ import dev.multipaxos.Consistency;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StoreFailedException;
+import dev.multipaxos.service.LibraryMachine;
 import dev.multipaxos.service.RequestService;
 import dev.multipaxos.service.ServiceLink;
 import dev.multipaxos.spi.StorageException;
@@ -46,6 +47,7 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.sqlite.SQLiteJDBCLoader;
 
 /**
  * The database of one member, as its node sees it. This class passes slots and snapshots to the {@link SlotStore},
@@ -56,6 +58,7 @@ import org.jspecify.annotations.Nullable;
 public final class SqlStateMachine
         implements DurableStateMachine<Request, Reply>,
                 RequestService<Request, Reply>,
+                LibraryMachine,
                 MemberServer.Database,
                 AutoCloseable {
     private static final Pattern APPLY_THREAD = Pattern.compile("paxos-[0-9]+-apply");
@@ -242,6 +245,12 @@ public final class SqlStateMachine
         } catch (IllegalStateException | UncheckedIOException e) { // These describe the database, and give a remedy.
             throw new StoreFailedException(String.valueOf(e.getMessage()), e);
         }
+    }
+
+    /** Responses contain the error texts of SQLite, which change between its versions. */
+    @Override
+    public int responseFormat() {
+        return SQLiteJDBCLoader.getVersion().hashCode();
     }
 
     @Override

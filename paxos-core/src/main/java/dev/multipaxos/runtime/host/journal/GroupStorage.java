@@ -14,6 +14,7 @@ import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.SettlingVisitor;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.Requirement;
+import dev.multipaxos.wire.ResponseChecksum;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.stored.BootstrapConfirmedRecord;
 import dev.multipaxos.wire.stored.RecordCodec;
@@ -71,6 +72,7 @@ public final class GroupStorage implements DurableStorage {
     // The following fields are guarded by this.
     private Ballot promised = Ballot.ZERO; // At least as high as the ballot of any vote.
     private long chosenUpTo;
+    private @Nullable ResponseChecksum responses; // The last one that a ChosenUpTo record has carried.
     private long installed;
     private SlotRanges intact = SlotRanges.EMPTY; // From the last record of the installed snapshot.
     private boolean owesInstalled; // Whether the field "installed" has yet to be written to the journal.
@@ -112,7 +114,7 @@ public final class GroupStorage implements DurableStorage {
         } else if (kind == RecordCodec.REFUSAL) {
             refusal = body;
         } else {
-            note(RecordCodec.decode(kind, body));
+            note(kind, body);
         }
         if (slot <= trimmedUpTo) {
             return 0;
@@ -141,11 +143,15 @@ public final class GroupStorage implements DurableStorage {
         return held;
     }
 
-    private void note(Record record) {
-        switch (record) {
+    private void note(int kind, Bytes bytes) throws WireException {
+        switch (RecordCodec.decode(kind, bytes)) {
             case Record.Promised promise -> promised = promised.max(promise.ballot());
             case Record.Accepted vote -> promised = promised.max(vote.ballot());
-            case Record.ChosenUpTo prefix -> chosenUpTo = Math.max(chosenUpTo, prefix.slot());
+            case Record.ChosenUpTo prefix -> {
+                chosenUpTo = Math.max(chosenUpTo, prefix.slot());
+                ResponseChecksum carried = RecordCodec.responses(kind, bytes);
+                responses = carried == null ? responses : carried;
+            }
             case Record.Installed snapshot -> {
                 intact = snapshot.slot() >= installed ? snapshot.intact() : intact;
                 installed = Math.max(installed, snapshot.slot());
@@ -181,6 +187,10 @@ public final class GroupStorage implements DurableStorage {
                     0,
                     RecordCodec.encode(
                             new BootstrapConfirmedRecord(journal.identity().storageId())));
+            if (responses != null) { // It comes first, so that the replay can compare it on reaching its slot.
+                Record.ChosenUpTo carrier = new Record.ChosenUpTo(0);
+                visitor.record(group, RecordCodec.kind(carrier), 0, 0, RecordCodec.head(carrier, responses));
+            }
             if (installed > 0) {
                 deliver(new Record.Installed(installed, intact), visitor);
             }
@@ -270,7 +280,7 @@ public final class GroupStorage implements DurableStorage {
         }
         top = Math.max(top, slotTo);
         if (slotTo == 0) {
-            note(decoded(kind, head));
+            noteAppended(kind, head);
             // Repeat the Installed record, for redundancy. The record states that a snapshot has replaced the earlier
             // slots, and so invalidates the votes in those slots. If there were only one copy of the record and
             // corruption destroyed it, a surviving ChosenUpTo record would make those votes look chosen.
@@ -291,9 +301,9 @@ public final class GroupStorage implements DurableStorage {
         }
     }
 
-    private static Record decoded(int kind, Bytes head) {
+    private void noteAppended(int kind, Bytes head) {
         try {
-            return RecordCodec.decode(kind, head);
+            note(kind, head);
         } catch (WireException e) {
             throw new IllegalStateException("cannot decode a record that was just encoded", e);
         }
@@ -440,7 +450,8 @@ public final class GroupStorage implements DurableStorage {
         bytes += promised.equals(Ballot.ZERO) ? 0 : write(new Record.Promised(promised));
         bytes += installed == 0 ? 0 : write(new Record.Installed(installed, intact));
         bytes += refusal.length() == 0 ? 0 : write(RecordCodec.REFUSAL, 0, refusal, Bytes.EMPTY);
-        return bytes + write(new Record.ChosenUpTo(chosenUpTo));
+        Record.ChosenUpTo prefix = new Record.ChosenUpTo(chosenUpTo);
+        return bytes + write(RecordCodec.kind(prefix), 0, RecordCodec.head(prefix, responses), Bytes.EMPTY);
     }
 
     /** {@return the approximate size of the part of the log that no snapshot covers} */

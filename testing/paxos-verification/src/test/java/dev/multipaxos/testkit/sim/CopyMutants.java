@@ -42,19 +42,19 @@ final class CopyMutants {
                 runtime(
                                 "divergence/DivergenceDetector",
                                 "PROGRAMS_MIXED",
-                                "the check for diverged replicas compares members that run different builds",
-                                "value != null && digest.program() == program.id()",
-                                "value != null")
-                        .foundBy(ONE_MEMBER + "digests_from_a_different_build_cause_no_stop_and_no_report"),
+                                "the digests of the state are compared between members that run different builds",
+                                "return isSameProgram;",
+                                "return true;")
+                        .foundBy(ONE_MEMBER + "state_digests_of_another_build_cause_no_stop_and_no_report"),
                 runtime(
                                 "divergence/DivergenceDetector",
                                 "STRANGE_FROM_THE_START",
                                 "a member that has never matched the others since startup stops as diverged. It may"
                                         + " merely encode the same state differently",
-                                "program.isKnown() && (part == Part.RESULTS || hasAgreedOnState)",
+                                "program.isKnown() && hasAgreedOnState",
                                 "program.isKnown()")
                         .foundBy(
                                 ONE_MEMBER
-                                        + "a_diverged_member_keeps_running_if_it_never_agreed_since_startup_or_its_build_is_unknown"));
+                                        + "a_member_with_another_state_digest_keeps_running_if_it_never_agreed_since_startup_or_its_build_is_unknown"));
     }
 }
