@@ -52,6 +52,8 @@ module dev.multipaxos {
             dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.config to
             dev.multipaxos.testkit;
+    exports dev.multipaxos.runtime.divergence to
+            dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.execution to
             dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.group to
@@ -80,6 +82,8 @@ module dev.multipaxos {
     exports dev.multipaxos.runtime.session to
             dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.snapshot to
+            dev.multipaxos.testkit;
+    exports dev.multipaxos.runtime.startup to
             dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.status to
             dev.multipaxos.live,

@@ -404,6 +404,17 @@ public final class HostRuntime {
         return why == null ? null : why.cause();
     }
 
+    /** Closes the host like {@link #close}, and does the remaining work of the loop and of the storage thread. */
+    public void closeWithoutThreads() throws IOException {
+        loop.stop(null);
+        loop.ended();
+        boolean more = true;
+        while (more) {
+            more = parts.storage().step();
+        }
+        close();
+    }
+
     public StorageJob storage() {
         return parts.storage();
     }

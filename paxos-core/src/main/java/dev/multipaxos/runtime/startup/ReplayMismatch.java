@@ -19,9 +19,18 @@ public final class ReplayMismatch extends IllegalStateException {
     private SnapshotFate fate = SnapshotFate.KEPT;
 
     ReplayMismatch(long firstSlot, ResponseChecksum stored, ResponseChecksum replayed) {
+        this(firstSlot, stored.upTo(), stored.build() != 0 && stored.build() == replayed.build());
+    }
+
+    private ReplayMismatch(long firstSlot, long lastSlot, boolean isSameBuild) {
         this.firstSlot = firstSlot;
-        this.lastSlot = stored.upTo();
-        this.isSameBuild = stored.build() != 0 && stored.build() == replayed.build();
+        this.lastSlot = lastSlot;
+        this.isSameBuild = isSameBuild;
+    }
+
+    /** {@return the error of a new build that responds differently in a slot} The test kit reports it in advance. */
+    public static ReplayMismatch ofOtherBuild(long slot) {
+        return new ReplayMismatch(slot, slot, false);
     }
 
     /** Adds the snapshot with which the replay began to the message. */
