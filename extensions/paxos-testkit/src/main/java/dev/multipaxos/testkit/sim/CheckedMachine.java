@@ -61,6 +61,9 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
     private int index; // the index of the next command in the slot
     private Context last = new SnapshotCheck.Place(0, Instant.EPOCH, 0, 0, 0, false); // that of the last change
 
+    private ChecksumCheck.@Nullable Run checksums; // null for a copy
+    private Bytes lastCompared = Bytes.EMPTY;
+
     private long comparedAt; // the slot after which the state was last compared
     private int stateBytes; // the size of the state at that comparison
     private final List<C> since = new ArrayList<>(); // the commands executed since that comparison
@@ -108,6 +111,20 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
                 + (openedAt <= 0 || restoredAt > 0 ? "" : " (its store held slot " + openedAt + ")");
     }
 
+    /** {@return the format that the workload's release sets} */
+    int responseFormat() {
+        return workload.responseFormat();
+    }
+
+    /** Reports the responses of all later commands. */
+    void reportTo(ChecksumCheck.Run run) {
+        checksums = run;
+    }
+
+    /**
+     * Executes a command, and returns the response of its first execution. The responses may differ in their format or
+     * their local parts, but the checks of the library need equal session tables on all members.
+     */
     @Override
     public Bytes apply(Context at, Bytes payload) {
         Bytes encodedCommand = Load.workloadPart(payload);
@@ -119,16 +136,28 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
         index++;
         determinismCheck.admissions().executed(payload);
         R result = workload.apply(inner, at, command, this::describeNode);
-        Bytes encoded = workload.encoded(result);
-        determinismCheck.checkResult(Load.id(payload), at.slot(), command, result, encoded, this::describeNode);
+        Response response = workload.response(inner, result);
+        Bytes first = determinismCheck.checkResult(
+                Load.id(payload), at.slot(), command, result, response, !isDurable(), this::describeNode);
+        lastCompared = checksums == null ? response.compared() : checksums.responds(at.slot(), response.compared());
         recordChange(at, (other, there) -> other.apply(there, payload));
         if (workload.isCanonical()) {
             since.add(command);
         }
         if (snapshotCheck != null) {
-            snapshotCheck.applied(at, encodedCommand, encoded);
+            snapshotCheck.applied(at, encodedCommand, response);
         }
-        return encoded;
+        return first;
+    }
+
+    /** {@return the comparable part of this state machine's own last response} A member asks right after a command. */
+    @Override
+    public Bytes comparable(Bytes response) {
+        return lastCompared;
+    }
+
+    private boolean isDurable() {
+        return store != null || inner instanceof StandaloneStore;
     }
 
     @Override
@@ -235,7 +264,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
      * not replaced, because the copy has a different store.
      */
     private void finish(SnapshotCheck<C, R> over) {
-        if (store == null && !(inner instanceof StandaloneStore)) {
+        if (!isDurable()) {
             inner = over.finish(inner);
             restoredAt = over.slot();
         } else {
@@ -265,6 +294,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
         R result = readOnly("query", query, () -> workload.query(inner, at, query, this::describeNode));
         Bytes encoded = workload.encoded(result);
         workload.checkDecodes(result, encoded);
+        determinismCheck.answered(Load.id(payload));
         return encoded;
     }
 

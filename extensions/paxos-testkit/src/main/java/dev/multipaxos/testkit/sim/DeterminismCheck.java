@@ -3,12 +3,14 @@ package dev.multipaxos.testkit.sim;
 import static java.util.Objects.requireNonNullElse;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.startup.ReplayMismatch;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -18,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class DeterminismCheck<C, R extends @Nullable Object> {
 
-    /** Observed bytes and the node that produced them. */
-    private record Seen(String owner, Bytes bytes) {}
+    /** A response and the node that produced it. */
+    private record Seen(String owner, Response response, boolean isOfEarlierRelease) {}
 
     /** A snapshot, the node that wrote it, and the field {@link #earlier} of that node's check. */
     private record State(
@@ -39,7 +41,10 @@ final class DeterminismCheck<C, R extends @Nullable Object> {
     private static final int NAMED_MAX = 8;
 
     private final GuardedWorkload<C, R> workload;
-    private final List<@Nullable Seen> results; // by the call's id
+    private final Map<Long, Seen> results; // by the call's id; as in production, each format has its own
+    private final Map<Long, Bytes> firstResponses; // by the call's id
+    private final Set<Long> inOtherFormat; // the ids of calls
+    private final boolean hasOtherFormat; // whether this release's format differs from that of the later release
     private final Map<Long, State> states; // by slot
     private final Map<Long, Scheduled> timers; // by slot
     private final Map<Long, Digested> digests; // by slot; as in production, each release has its own
@@ -51,7 +56,10 @@ final class DeterminismCheck<C, R extends @Nullable Object> {
 
     DeterminismCheck(GuardedWorkload<C, R> workload) {
         this.workload = workload;
-        this.results = new ArrayList<>();
+        this.results = new HashMap<>();
+        this.firstResponses = new HashMap<>();
+        this.inOtherFormat = new HashSet<>();
+        this.hasOtherFormat = false;
         this.states = new HashMap<>();
         this.timers = new HashMap<>();
         this.digests = new HashMap<>();
@@ -66,7 +74,11 @@ final class DeterminismCheck<C, R extends @Nullable Object> {
             Map<Long, Digested> digests,
             @Nullable GuardedWorkload<?, ?> earlier) {
         this.workload = workload;
-        this.results = other.results;
+        boolean changesFormat = workload.responseFormat() != other.workload.responseFormat();
+        this.results = changesFormat ? new HashMap<>() : other.results;
+        this.firstResponses = other.firstResponses;
+        this.inOtherFormat = other.inOtherFormat;
+        this.hasOtherFormat = changesFormat || other.hasOtherFormat;
         this.states = other.states;
         this.timers = other.timers;
         this.digests = digests;
@@ -75,7 +87,7 @@ final class DeterminismCheck<C, R extends @Nullable Object> {
         this.admissions = other.admissions;
     }
 
-    /** {@return a check for the copies of an earlier release, which must agree with all but the digests seen here} */
+    /** {@return a check for the copies of an earlier release, which must agree with those seen here} */
     <D, S extends @Nullable Object> DeterminismCheck<D, S> ofEarlierRelease(GuardedWorkload<D, S> release) {
         return new DeterminismCheck<>(release, this, new HashMap<>(), release);
     }
@@ -106,22 +118,56 @@ final class DeterminismCheck<C, R extends @Nullable Object> {
         hasSnapshotCheck = false;
     }
 
-    /** Checks that a command returned the same result as in its first execution. */
-    void checkResult(long id, long slot, C command, R result, Bytes encoded, Supplier<String> owner) {
-        while (results.size() <= id) {
-            results.add(null);
-        }
-        Seen first = results.get((int) id);
+    /**
+     * Checks that a command returned the same result as in its first execution by a release of this format.
+     *
+     * @param isReplayChecked whether a member checks the replay of this kind of state machine in production
+     * @return the response of the command's very first execution
+     */
+    Bytes checkResult(
+            long id,
+            long slot,
+            C command,
+            R result,
+            Response response,
+            boolean isReplayChecked,
+            Supplier<String> owner) {
+        Seen first = results.get(id);
         if (first == null) {
-            workload.checkDecodes(result, encoded);
-            results.set((int) id, new Seen(owner.get(), encoded));
-            return;
+            workload.checkDecodes(result, response.whole());
+            results.put(id, new Seen(owner.get(), response, earlier != null));
+        } else if (!first.response.agreesWith(response)) {
+            String what = "determinism: slot " + slot + ", " + command + ": " + first.owner + " returned "
+                    + workload.decodeResult(first.response.whole()) + ", " + owner.get() + " returned " + result
+                    + hint(first.owner + owner.get());
+            // The checksums of production ignore the order of a response's bytes.
+            if (isReplayChecked
+                    && first.isOfEarlierRelease != (earlier != null)
+                    && ChecksumCheck.hash(first.response.compared()) != ChecksumCheck.hash(response.compared())) {
+                ReplayMismatch mismatch = ReplayMismatch.ofOtherBuild(slot);
+                throw workload.found(
+                        what + ". In production, an upgraded member would not start: " + mismatch.getMessage(),
+                        mismatch);
+            }
+            throw workload.found(what, null);
         }
-        workload.check(
-                first.bytes.equals(encoded),
-                () -> "determinism: slot " + slot + ", " + command + ": " + first.owner + " returned "
-                        + workload.decodeResult(first.bytes) + ", " + owner.get() + " returned " + result
-                        + hint(first.owner + owner.get()));
+        Bytes delivered = firstResponses.putIfAbsent(id, response.whole());
+        if (delivered == null) {
+            answered(id);
+        }
+        return delivered == null ? response.whole() : delivered;
+    }
+
+    /** Records that a caller may get this release's response to a call. */
+    void answered(long id) {
+        if (hasOtherFormat) {
+            inOtherFormat.add(id);
+        }
+    }
+
+    /** {@return whether a call's response may come from an earlier release with another format} */
+    boolean isInOtherFormat(long id) {
+        return inOtherFormat.contains(id);
     }
 
     /**

@@ -39,6 +39,7 @@ final class DurableFacts {
     private long trimmedUpTo; // the durable trim point
     private long trimsUpTo; // the requested trim point, which may be higher than the durable trim point
     private long skipsUpTo; // the last slot that the current replay may skip
+    private long skippedUpTo; // the last slot that the last replay was allowed to skip
     private boolean hasSkipped; // whether the last start skipped slots that were not trimmed
     // Before this index, the records that belong to no slot are obsolete, because newer copies have been appended.
     private int restated;
@@ -115,12 +116,16 @@ final class DurableFacts {
         return fresh;
     }
 
-    /** Notes that the current replay may skip the records of the slots up to {@code upTo}. */
+    /**
+     * Notes that the current replay may skip the records of the slots up to {@code upTo}. An unverified snapshot may
+     * cover them, because it is promoted only after the replay. {@link #checkRecovered} demands that promotion.
+     */
     void skips(long upTo) {
         check(
-                upTo <= trimsUpTo || snapshots.covers(upTo),
+                upTo <= trimsUpTo || snapshots.covers(upTo) || snapshots.reaches(upTo),
                 () -> "recovery: node " + node + " skips the slots up to " + upTo + "; snapshot on disk: " + snapshots);
         skipsUpTo = upTo;
+        skippedUpTo = upTo;
     }
 
     /** Checks that recovery found every synced record that was not trimmed, skipped or reported as corrupt. */
@@ -303,6 +308,11 @@ final class DurableFacts {
                 node.replica().chosenUpTo() >= trimmedUpTo(),
                 () -> "trimming: node " + node.id() + " starts with " + node.replica() + ", but has trimmed up to slot "
                         + trimmedUpTo());
+        check(
+                skippedUpTo <= trimsUpTo || snapshots.covers(skippedUpTo),
+                () -> "recovery: node " + node.id() + " has skipped the slots up to " + skippedUpTo
+                        + "; verified snapshot on disk: " + snapshots);
+        skippedUpTo = 0;
         if (wasCorruptionReported()) {
             check(
                     node.disk().isDamaged(),

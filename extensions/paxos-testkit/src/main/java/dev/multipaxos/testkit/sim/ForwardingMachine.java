@@ -51,6 +51,11 @@ abstract class ForwardingMachine implements StateMachine<Bytes, Bytes>, StateMac
     }
 
     @Override
+    public final Bytes comparable(Bytes response) {
+        return machine.comparable(response);
+    }
+
+    @Override
     public OptionalLong digest(Context at) {
         return machine.digest(at);
     }

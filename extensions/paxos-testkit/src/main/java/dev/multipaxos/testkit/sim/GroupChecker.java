@@ -41,6 +41,7 @@ final class GroupChecker {
 
     final int id;
     final String name;
+    final ChecksumCheck checksums = new ChecksumCheck();
 
     private final Consumer<AssertionError> found;
     private final List<Line> history = new ArrayList<>();

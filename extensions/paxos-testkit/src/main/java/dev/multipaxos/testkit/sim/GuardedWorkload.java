@@ -180,6 +180,23 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
         return encoded(results::encode, result);
     }
 
+    /** {@return the format of this release's responses} */
+    int responseFormat() {
+        return workload.responseFormat();
+    }
+
+    /** Encodes a result of the given state machine. */
+    @SuppressWarnings("ReferenceEquality") // The default is the same object, which need not be encoded again.
+    Response response(StateMachine<C, R> machine, R result) {
+        Bytes whole = encoded(result);
+        R compared = comparable(machine, result);
+        return new Response(whole, compared == result ? whole : compared == null ? Bytes.EMPTY : encoded(compared));
+    }
+
+    R comparable(StateMachine<C, R> machine, R result) {
+        return guard(() -> "comparable must not throw: " + result + ": it", () -> machine.comparable(result));
+    }
+
     R decodeResult(Bytes encoded) {
         return decoded(results, encoded);
     }

@@ -103,6 +103,14 @@ final class HostThreads {
         stall(APPLY, world.now());
     }
 
+    /** Closes the host like a real one, whose storage thread first completes all writes. */
+    void close() throws IOException {
+        if (isSyncing) {
+            store();
+        }
+        runtime.closeWithoutThreads();
+    }
+
     void wakeLoop() {
         loop.wake();
     }
@@ -114,6 +122,7 @@ final class HostThreads {
         world.at(world.now() + micros, Event.Kind.TICK, host, incarnation, 0, () -> {
             host.checkOpenedGroups();
             host.checkNoneHasQuit();
+            host.checkNoneHasDiverged();
             String late = deadlineCheck.findLateGroup(runtime);
             world.witness.check(
                     late == null,

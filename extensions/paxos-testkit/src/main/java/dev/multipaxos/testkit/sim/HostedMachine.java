@@ -120,6 +120,11 @@ final class HostedMachine extends GroupMachine implements SimulatedStore.Owner {
     }
 
     @Override
+    public Bytes comparable(Bytes response) {
+        return machine.comparable(response);
+    }
+
+    @Override
     public OptionalLong digest(Context at) {
         endSlot();
         return machine.digest(at);

@@ -39,6 +39,7 @@ final class InvariantChecker {
     // For each read, by call id: the last slot that any node had executed when the read was submitted.
     private final Map<Long, Long> reads = new HashMap<>();
 
+    private final ChecksumCheck checksums = new ChecksumCheck();
     private final Load<?, ?> load;
     private final SessionModel sessions;
     private final ObservedLevels levels;
@@ -58,6 +59,10 @@ final class InvariantChecker {
     /** {@return the longest prefix that any node has executed} */
     long executed() {
         return consensus.chosenUpTo();
+    }
+
+    ChecksumCheck checksums() {
+        return checksums;
     }
 
     SessionModel sessions() {
@@ -182,6 +187,7 @@ final class InvariantChecker {
             sessions.checkSnapshot(subject, header, in);
             ObservedMachine.State state = ObservedMachine.State.read(in);
             checkHash(subject + " a snapshot", id.slot(), state.hash());
+            checksums.snapshot(node, content);
         } catch (IOException e) {
             throw new AssertionError("snapshots: " + subject + " " + id + ", which cannot be read: " + e, e);
         }

@@ -70,6 +70,7 @@ final class IsolatedNode {
         options.limits = swarm.limits(upgrades);
         options.retention = swarm.retention();
         options.version = VERSION;
+        options.responseFormat = VERSION; // Its state machine does not give the responses of a simulated node.
         options.joinConfig = new JoinConfig("", bootstrapRecord, List.of(), List.of(), swarm.zone(id));
         NodeSettings<Bytes, Bytes> settings =
                 new NodeSettings<>(options, new NodeListener() {}, machine, Codec.bytes(), Codec.bytes());

@@ -137,7 +137,12 @@ final class Load<C, R extends @Nullable Object> {
 
     void recordResult(long id, Bytes result) {
         outcomes.accept(id, result);
-        recorder.answered(id, workload.decodeResult(result));
+        R decoded = workload.decodeResult(result);
+        if (determinismCheck.isInOtherFormat(id)) {
+            recorder.executed(id); // The specification is that of the later release.
+        } else {
+            recorder.answered(id, decoded);
+        }
     }
 
     void notExecuted(long id) {
@@ -243,13 +248,20 @@ final class Load<C, R extends @Nullable Object> {
      */
     void check(boolean withoutLog) {
         Specification<?, C, R> specification = workload.specification();
-        if (specification != null) {
-            check(specification, withoutLog);
-        }
         Specification<?, Timed<C>, R> timed = workload.timedSpecification();
-        if (timed != null) {
-            checkInTime(timed);
+        if (specification == null && timed == null) {
+            return;
         }
+        StateMachine<C, R> machine = workload.machine();
+        ComparableParts<R> parts = new ComparableParts<>(result -> workload.comparable(machine, result));
+        History<C, R> history = parts.of(history());
+        if (specification != null) {
+            check(parts.of(specification), history, withoutLog);
+        }
+        if (timed != null) {
+            checkInTime(parts.of(timed), history);
+        }
+        workload.leave(machine);
     }
 
     /**
@@ -274,8 +286,9 @@ final class Load<C, R extends @Nullable Object> {
         return new Operation<>(call.id(), call.client(), command, call.invokedAt(), call.returnedAt(), call.outcome());
     }
 
-    private <S extends @Nullable Object> void checkInTime(Specification<S, Timed<C>, R> specification) {
-        History<Timed<C>, R> history = History.of(history().operations().stream()
+    private <S extends @Nullable Object> void checkInTime(
+            Specification<S, Timed<C>, R> specification, History<C, R> calls) {
+        History<Timed<C>, R> history = History.of(calls.operations().stream()
                 .map(call -> new Operation<>(
                         call.id(),
                         call.client(),
@@ -294,8 +307,8 @@ final class Load<C, R extends @Nullable Object> {
         Checks.check(violations.isEmpty(), () -> "linearizability: " + violations.get(0));
     }
 
-    private <S extends @Nullable Object> void check(Specification<S, C, R> specification, boolean withoutLog) {
-        History<C, R> history = history();
+    private <S extends @Nullable Object> void check(
+            Specification<S, C, R> specification, History<C, R> history, boolean withoutLog) {
         checkInOrder(specification, history);
         if (withoutLog) {
             Verdict<C, R> verdict = workload.specified(

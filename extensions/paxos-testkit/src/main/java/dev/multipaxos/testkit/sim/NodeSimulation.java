@@ -61,6 +61,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
     private final NodeChaos chaos;
     private final Clients clients;
     private final Observer observer;
+    private final FirstSlotCheck firstSlotCheck;
     private final @Nullable Rollout rollout; // null unless the workload has two releases
     private final boolean isBuiltIn; // whether the workload is one of this package
     private final boolean startsWithEarlierLibrary;
@@ -72,6 +73,8 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
         this.faultHook = faultHook;
         this.swarm = Swarm.draw(random, config, seed, workload.commandBytesMax());
         this.observer = new Observer(swarm.nodes());
+        this.firstSlotCheck =
+                new FirstSlotCheck(this, (id, group) -> node(id).isUp() ? node(id).group() : null, swarm::isWitness);
         this.load = new Load<>(workload, swarm.paddingBytesMax(), random.split(), this::now);
         this.invariantChecker = new InvariantChecker(
                 swarm.configuration(), swarm.parameters().alpha(), swarm.sessions(), load, observer);
@@ -194,6 +197,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
             observer.hit(Situation.FORWARDED);
             return 0;
         }
+        firstSlotCheck.sent(from, to, parcel);
         return observer.sent(from, to, message);
     }
 
@@ -207,6 +211,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
             observer.arrives(
                     flight.number(), from, to, message, flight.again(), earlierIncarnation, node(to).replica());
             node(to).responses().onArrival(from, message);
+            firstSlotCheck.arrives(from, to, flight.parcel());
         }
         boolean decodes = isWatched() || (flight.crc() & DECODED_MASK) == 0;
         return decodes ? decoded(from, to, flight.frame(), message) : flight.frame();
@@ -268,6 +273,10 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
     @SuppressWarnings("ReferenceEquality")
     private boolean isWatched() {
         return observer.trace() != null || faultHook != FaultHook.NONE;
+    }
+
+    long seed() {
+        return seed;
     }
 
     FaultHook faultHook() {

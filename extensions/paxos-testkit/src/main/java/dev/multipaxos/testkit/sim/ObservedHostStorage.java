@@ -6,9 +6,11 @@ import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.DurableStorage.GroupTrim;
 import dev.multipaxos.spi.DurableStorage.RecordVisitor;
 import dev.multipaxos.spi.ForwardingStorage;
+import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.stored.RecordCodec;
+import dev.multipaxos.wire.stored.StateRecord;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,17 +44,40 @@ final class ObservedHostStorage extends ForwardingStorage {
     private void add(int number, int kind, Bytes bytes) {
         boolean isOfProtocol =
                 !RecordCodec.isRuntimes(kind) && kind != RecordCodec.STATE && kind != RecordCodec.REFUSAL;
-        HostInvariantChecker.Part part = isOfProtocol ? parts.apply(number) : null;
+        HostInvariantChecker.Part part = isOfProtocol || kind == RecordCodec.STATE ? parts.apply(number) : null;
         if (part == null) {
             return;
         }
         try {
+            if (kind == RecordCodec.STATE) {
+                checkSnapshot(number, StateRecord.decode(bytes).content());
+                return;
+            }
+            part.group().guard(() -> part.group().checksums.journaled(part.member(), kind, bytes));
             Record record = RecordCodec.decode(kind, bytes);
             part.group().appended(part.member(), record);
             unsynced.add(new Written(part, record));
         } catch (WireException e) {
             part.group().report(new AssertionError("codec: a record of kind " + kind + " cannot be read: " + bytes, e));
         }
+    }
+
+    private void checkSnapshot(int number, Bytes content) {
+        HostInvariantChecker.Part part = parts.apply(number);
+        if (part != null) {
+            part.group().guard(() -> part.group().checksums.snapshot(part.member(), content));
+        }
+    }
+
+    @Override
+    public SnapshotStore snapshots() {
+        return new ForwardingSnapshots(super.snapshots()) {
+            @Override
+            Id commit(Writer writer, int number, long slot, Bytes content, boolean isOnTrial) throws StorageException {
+                checkSnapshot(number, content);
+                return writer.commit();
+            }
+        };
     }
 
     private void reportSynced(boolean isReplayed) {

@@ -120,6 +120,11 @@ final class ObservedMachine implements SimulatedStore.Owner {
     }
 
     @Override
+    public Bytes comparable(Bytes response) {
+        return machine.comparable(response);
+    }
+
+    @Override
     public OptionalLong digest(Context at) {
         Checks.check(
                 at.slot() == slot - 1,

@@ -81,6 +81,7 @@ final class ObservedStorage extends ForwardingStorage {
             @Override
             public void record(int group, int kind, long slotFrom, long slotTo, Bytes bytes) throws IOException {
                 found.add(new JournalMatch.Appended(kind, slotFrom, slotTo, bytes));
+                invariantChecker.checksums().journaled(facts.node(), kind, bytes);
                 visitor.record(group, kind, slotFrom, slotTo, bytes);
             }
 
@@ -114,6 +115,7 @@ final class ObservedStorage extends ForwardingStorage {
         if (kind == INSTALLED && decode(kind, Bytes.wrap(bytes)) instanceof Record.Installed installed) {
             facts.checkInstalled(installed.slot());
         }
+        invariantChecker.checksums().journaled(facts.node(), kind, Bytes.wrap(bytes));
         facts.append(new JournalMatch.Appended(
                 // Record the append first, because a failed append may still take effect.
                 kind, slotFrom, slotTo, Bytes.wrap(bytes)));

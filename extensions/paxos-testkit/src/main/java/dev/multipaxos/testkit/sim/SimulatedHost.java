@@ -10,10 +10,13 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.config.JoinConfig;
 import dev.multipaxos.runtime.config.MemberOptions;
+import dev.multipaxos.runtime.divergence.Disagreement;
+import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.HostCalls;
 import dev.multipaxos.runtime.host.HostRuntime;
 import dev.multipaxos.runtime.host.HostSettings;
 import dev.multipaxos.runtime.host.HostedGroup;
+import dev.multipaxos.runtime.startup.ReplayMismatch;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
@@ -24,6 +27,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,6 +78,11 @@ abstract class SimulatedHost extends SimulatedProcess {
 
     /** Called when a group has left this host, so that its state machine's store may be deleted. */
     abstract void onGroupLeft(int store);
+
+    /** {@return the style of the responses since the last start} */
+    ResponseStyle style() {
+        return ResponseStyle.USUAL;
+    }
 
     /** Called when the process has ended. */
     void onEnd(boolean isClean, boolean powerLost) {}
@@ -255,6 +264,7 @@ abstract class SimulatedHost extends SimulatedProcess {
         options.limits = world.limits;
         options.retention = world.retention;
         options.groupsMax = GROUPS_MAX;
+        options.responseFormat = style().responseFormat(0);
         return new HostSettings(
                 options, types(), listener, null, world.zones.getOrDefault(id, ""), world.witnesses.contains(id));
     }
@@ -295,10 +305,26 @@ abstract class SimulatedHost extends SimulatedProcess {
 
     @Override
     final void stop() {
-        guarded(runtime()::close);
+        guarded(Swarm.drainsHosts(world.seed) ? this::closeInOrder : runtime()::close);
         if (isUp()) {
             note(Step.Kind.STOP, () -> "stops gracefully");
             end(true, false);
+        }
+    }
+
+    private void closeInOrder() throws IOException {
+        checkOpenedGroups();
+        List<GroupRuntime<?, ?>> members = runtime().groups().stream()
+                .flatMap(group -> Stream.ofNullable(group.running()))
+                .<GroupRuntime<?, ?>>map(HostedGroup.Open::node)
+                .filter(ChecksumCheck::mustCoverAll)
+                .toList();
+        incarnation().threads().close();
+        if (!disk.hasFailed() && !disk.hasLostPower()) {
+            for (GroupRuntime<?, ?> member : members) {
+                GroupChecker group = world.witness.group(member.groupId());
+                group.guard(() -> group.checksums.closed(member.replica().self()));
+            }
         }
     }
 
@@ -426,6 +452,25 @@ abstract class SimulatedHost extends SimulatedProcess {
         }
     }
 
+    /** Reports a replica that differs from others but keeps running. A host tells no listener of that. */
+    final void checkNoneHasDiverged() {
+        for (HostedGroup<?, ?, ?> group : runtime().groups()) {
+            HostedGroup.Open<?, ?, ?> open = group.running();
+            if (open != null) {
+                GroupRuntime<?, ?> member = open.node();
+                Disagreement found = member.assembly()
+                        .divergenceDetector()
+                        .disagreement(member.replica().register().members());
+                world.witness.check(
+                        found.equals(Disagreement.NONE),
+                        "copies: group \"%s\" on host %d reports %s",
+                        group.entry().name(),
+                        id,
+                        found);
+            }
+        }
+    }
+
     /** Runs a step of the process, and ends the process if the step fails or the power is lost. */
     final void guarded(HostThreads.Work step) {
         int before = incarnationNumber;
@@ -466,6 +511,10 @@ abstract class SimulatedHost extends SimulatedProcess {
     private void checkExpectedFailure(String what, Throwable failure, boolean isOfGroup) {
         note(Step.Kind.NOTE, () -> what + ": " + failure);
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof ReplayMismatch) {
+                world.found(new AssertionError("replay: " + what + ": " + cause.getMessage(), failure));
+                return;
+            }
             boolean isOfDisk = cause instanceof IOException && (hadDiskFailure || disk.hasFailed());
             if (cause instanceof GroupMachine.Thrown
                     ? isOfGroup

@@ -12,6 +12,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.runtime.config.JoinConfig;
+import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.HostedGroup;
 import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.wire.BootstrapConfigCodec;
@@ -49,6 +50,7 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
 
     private static final SimulatedNetwork.Latency LATENCY = new SimulatedNetwork.Latency(200, true, 50_000);
 
+    final long seed;
     final SplittableRandom random;
     final HostInvariantChecker witness;
     final SimulatedNetwork network;
@@ -62,6 +64,7 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
     final Set<Integer> witnesses = new HashSet<>();
 
     private final Observer observer;
+    private final FirstSlotCheck firstSlotCheck = new FirstSlotCheck(this, this::member, witnesses::contains);
     private final List<H> hosts = new ArrayList<>();
     private final Set<Integer> retired = new HashSet<>();
     private @Nullable Scenario scenario; // null if a test injects all faults itself
@@ -69,6 +72,7 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
     private int initialMemberCount;
 
     SimulatedHosts(long seed, int hostsMax) {
+        this.seed = seed;
         random = new SplittableRandom(seed);
         observer = new Observer(hostsMax);
         observer.coverage().countForHosts();
@@ -124,6 +128,7 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
      */
     @Override
     final long sent(int from, int to, SimulatedNetwork.Parcel parcel) {
+        firstSlotCheck.sent(from, to, parcel);
         Message message = parcel.message();
         boolean isIdle = message instanceof Message.Heartbeat
                 || message instanceof Message.HeartbeatAck
@@ -135,6 +140,7 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
 
     @Override
     final Bytes arrives(SimulatedNetwork.Flight flight) {
+        firstSlotCheck.arrives(flight.from(), flight.to(), flight.parcel());
         Message message = flight.parcel().message();
         if (message != null && flight.number() != 0) {
             observer.traceArrived(
@@ -146,6 +152,15 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
                     flight.parcel().group());
         }
         return flight.frame();
+    }
+
+    private @Nullable GroupRuntime<?, ?> member(int id, String group) {
+        H host = host(id);
+        if (host.isUp() && group.equals(HostInvariantChecker.CATALOG)) {
+            return host.runtime().catalogNode();
+        }
+        HostedGroup.Open<?, ?, ?> open = host.running(group);
+        return open == null ? null : open.node();
     }
 
     // ---- faults

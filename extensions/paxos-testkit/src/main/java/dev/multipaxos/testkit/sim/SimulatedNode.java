@@ -17,6 +17,7 @@ import dev.multipaxos.runtime.config.NodeSettings;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.node.SteppedNode;
 import dev.multipaxos.runtime.snapshot.SnapshotShortcut;
+import dev.multipaxos.runtime.startup.ReplayMismatch;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.FileStorage;
@@ -49,6 +50,7 @@ final class SimulatedNode extends SimulatedProcess {
     private int incarnation; // incremented at every start and every crash
     private int version; // the application version
     private boolean isVersionFinal;
+    private ResponseStyle style = ResponseStyle.USUAL; // that of the last start
     // The number of times that the node's size limits were raised by an upgrade. An upgrade raises them only if the
     // node has voted. Otherwise the node may take them for a correction of its bootstrap configuration.
     private int upgrades;
@@ -133,6 +135,10 @@ final class SimulatedNode extends SimulatedProcess {
             return rollout.commands(id);
         }
         return id % 3 == 0 ? Codec.bytes() : Codec.of(Bytes::toArray, Bytes::wrap);
+    }
+
+    int javaVersion() {
+        return style.javaVersion();
     }
 
     /** {@return the number of times that the node's limits were raised} */
@@ -352,13 +358,13 @@ final class SimulatedNode extends SimulatedProcess {
                                         scrubber::finds,
                                         () -> disk.isDamaged() || disk.hasFailedToRead(),
                                         swarm.forcesOnLoop()));
+        CheckedMachine<?, ?> checked =
+                simulation.load().machine(id, random.split(), stranger == null && !swarm.isWitness(id));
+        style = ResponseStyle.of(simulation.seed(), id, incarnation);
+        int responseFormat = style.responseFormat(checked.responseFormat());
+        invariantChecker.checksums().starts(stranger == null ? id : -id, checked, responseFormat, style);
         ObservedMachine restarted = new ObservedMachine(
-                id,
-                simulation.load().machine(id, random.split(), stranger == null && !swarm.isWitness(id)),
-                swarm.snapshotPaddingBytes(),
-                invariantChecker,
-                observer,
-                simulation::found);
+                id, checked, swarm.snapshotPaddingBytes(), invariantChecker, observer, simulation::found);
         NodeTransport connections = new NodeTransport(simulation.network(), this);
         transport = connections;
         machine = restarted;
@@ -378,6 +384,7 @@ final class SimulatedNode extends SimulatedProcess {
             options.limits = swarm.limits(upgrades);
             options.retention = swarm.retention();
             options.version = version;
+            options.responseFormat = responseFormat;
             options.libraryLevel = simulation.libraryLevel(version);
             options.forceOnLoop = alwaysSyncsOnLoop();
             options.joinConfig = stranger == null || !swarm.isInitialMember(id)
@@ -394,6 +401,8 @@ final class SimulatedNode extends SimulatedProcess {
         } catch (StorageRefused e) { // the storage recorded the refusal in the previous incarnation
             isRefused(e);
             return;
+        } catch (ReplayMismatch e) {
+            throw new AssertionError("replay: node " + id + " does not start: " + e.getMessage(), e);
         } catch (IOException e) {
             throw new IllegalStateException("the simulated transport failed to start", e);
         }
@@ -482,6 +491,9 @@ final class SimulatedNode extends SimulatedProcess {
     @Override
     void stop() {
         if (work.onDisk(() -> node().close())) {
+            if (stranger == null && !disk.hasFailed() && ChecksumCheck.mustCoverAll(group())) {
+                invariantChecker.checksums().closed(id);
+            }
             disk.release();
             machine().gone(true, false);
             observer.down(id, true, false);

@@ -104,6 +104,11 @@ final class SimulatedWiring implements Wiring {
     }
 
     @Override
+    public int javaVersion() {
+        return node.javaVersion();
+    }
+
+    @Override
     public SessionRules sessions() {
         return swarm.sessions();
     }

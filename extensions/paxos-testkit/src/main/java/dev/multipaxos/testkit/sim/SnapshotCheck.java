@@ -51,7 +51,7 @@ final class SnapshotCheck<C, R extends @Nullable Object> {
         Context at();
     }
 
-    private record Applied(Context at, Bytes command, Bytes result) implements Happened {}
+    private record Applied(Context at, Bytes command, Response result) implements Happened {}
 
     private record Fired(Context at) implements Happened {}
 
@@ -148,7 +148,7 @@ final class SnapshotCheck<C, R extends @Nullable Object> {
     }
 
     /** Applies a command to the copy, because the original has applied it. */
-    void applied(Context at, Bytes command, Bytes result) {
+    void applied(Context at, Bytes command, Response result) {
         happened(new Applied(new Place(at), command, result));
     }
 
@@ -183,24 +183,26 @@ final class SnapshotCheck<C, R extends @Nullable Object> {
             deliverEvent(machine, what);
             return;
         }
-        Bytes encoded = apply(machine, next);
-        if (!encoded.equals(next.result)) {
+        Response response = apply(machine, next);
+        if (!response.agreesWith(next.result)) {
             checkDeterminism();
             throw workload.found(
                     how.check + owner.get() + "; then in " + place(next) + ", the original returned "
-                            + workload.decodeResult(next.result) + "; " + how.how + " returns "
-                            + workload.decodeResult(encoded)
+                            + workload.decodeResult(next.result.whole()) + "; " + how.how + " returns "
+                            + workload.decodeResult(response.whole())
                             + how.hint,
                     null);
         }
     }
 
-    private Bytes apply(StateMachine<C, R> machine, Applied next) {
-        return workload.encoded(workload.apply(
+    private Response apply(StateMachine<C, R> machine, Applied next) {
+        return workload.response(
                 machine,
-                next.at,
-                workload.command(next.command),
-                () -> "restored from the snapshot of " + owner.get()));
+                workload.apply(
+                        machine,
+                        next.at,
+                        workload.command(next.command),
+                        () -> "restored from the snapshot of " + owner.get()));
     }
 
     private void deliverEvent(StateMachine<C, R> machine, Happened event) {
@@ -231,14 +233,16 @@ final class SnapshotCheck<C, R extends @Nullable Object> {
                 copies.forEach(copy -> deliverEvent(copy, each));
                 continue;
             }
-            List<Bytes> results = copies.stream().map(copy -> apply(copy, next)).toList();
-            for (Bytes result : results) {
+            List<Response> results =
+                    copies.stream().map(copy -> apply(copy, next)).toList();
+            for (Response result : results) {
                 workload.check(
-                        result.equals(results.get(0)),
+                        result.agreesWith(results.get(0)),
                         () -> "determinism: " + place(next)
                                 + ": two state machines, restored from the same snapshot of " + owner.get()
-                                + ", returned " + workload.decodeResult(results.get(0)) + " and "
-                                + workload.decodeResult(result));
+                                + ", returned "
+                                + workload.decodeResult(results.get(0).whole()) + " and "
+                                + workload.decodeResult(result.whole()));
             }
         }
     }

@@ -102,6 +102,11 @@ final class StandaloneStore<C, R extends @Nullable Object> implements StateMachi
     }
 
     @Override
+    public R comparable(R response) {
+        return machine.comparable(response);
+    }
+
+    @Override
     public OptionalLong digest(Context at) {
         end();
         return machine.digest(at);

@@ -331,6 +331,19 @@ record Swarm(
     }
 
     /**
+     * Decides whether each start of a process selects a {@link ResponseStyle}. The decision is made in the same way as
+     * {@link #hasLeadershipTransfers}.
+     */
+    static boolean variesResponses(long seed) {
+        return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 59)).nextInt(3) == 0;
+    }
+
+    /** Decides whether a host that is stopped first finishes its writes. The recorded seeds drop them. */
+    static boolean drainsHosts(long seed) {
+        return seed < 0 || seed > RECORDED_MAX;
+    }
+
+    /**
      * Decides whether a run of nodes has a frozen phase, which checks the {@link Assurances}. The phase lasts for
      * thousands of heartbeats, so only the runs with the fewest heartbeats have it. Recorded seeds have none.
      */

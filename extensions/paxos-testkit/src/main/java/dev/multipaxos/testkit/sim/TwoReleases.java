@@ -87,6 +87,11 @@ record TwoReleases<C, R extends @Nullable Object>(
     }
 
     @Override
+    public int responseFormat() {
+        return to.responseFormat();
+    }
+
+    @Override
     public int commandBytesMax() {
         return Math.max(from.commandBytesMax(), to.commandBytesMax());
     }

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>the codecs decode their own output.
  * </ul>
  *
+ * <p>Each comparison of results, also that with the specification, covers only their {@linkplain
+ * StateMachine#comparable comparable part}.
+ *
  * <p>If the state machine is a {@link dev.multipaxos.AdmittingStateMachine}, the simulated leaders call {@code admit}
  * for each attempt of a command, on nodes and on hosts. Any exception refuses the command, as in production, and the
  * specification never receives a refused command. A rewritten command must fit into {@link #commandBytesMax}.
@@ -51,7 +54,9 @@ public interface Workload<C, R extends @Nullable Object> {
      *       failure.
      *   <li>The later release cannot decode a command or a result of the earlier one.
      *   <li>One release cannot restore the other's snapshot before the cluster version has risen.
-     *   <li>The releases return different results, or have different timers.
+     *   <li>The releases return different results, although they have the same {@link #responseFormat}. The message
+     *       ends with the error with which a member would refuse to start in production.
+     *   <li>The releases have different timers.
      *   <li>Both releases have canonical snapshots, and their states differ. The bytes may differ if the earlier
      *       release restores the same state from them. As in production, the digests of different releases are not
      *       compared.
@@ -158,6 +163,18 @@ public interface Workload<C, R extends @Nullable Object> {
      */
     default boolean snapshotsAreCanonical() {
         return false;
+    }
+
+    /**
+     * Returns the {@linkplain dev.multipaxos.PaxosNode.Builder#responseFormat format of the responses} that this
+     * release sets on its builder. If the releases of a {@link #rollingUpgrade} have different formats, their results
+     * are not compared with each other, and the specification checks only the results of the later one. Their states
+     * and timers must still agree.
+     *
+     * @return the format, not negative; 0 by default
+     */
+    default int responseFormat() {
+        return 0;
     }
 
     /** {@return the maximum size of an encoded command in bytes; 1,024 by default} */

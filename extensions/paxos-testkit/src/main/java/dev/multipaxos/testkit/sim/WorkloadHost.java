@@ -42,6 +42,12 @@ final class WorkloadHost extends SimulatedHost {
     }
 
     @Override
+    ResponseStyle style() {
+        ResponseStyle drawn = ResponseStyle.of(world.seed, id, starts());
+        return drawn == ResponseStyle.OTHER_JAVA ? ResponseStyle.USUAL : drawn; // A host takes no Wiring.
+    }
+
+    @Override
     List<GroupType<?, ?, ?>> types() {
         return List.copyOf(types.values());
     }
@@ -61,7 +67,9 @@ final class WorkloadHost extends SimulatedHost {
                 .findFirst()
                 .orElseThrow()
                 .on(id);
-        return OutermostMachine.of(machine(type, group, own == null ? 0 : own.number()), slot -> {}, disk);
+        HostedMachine machine = machine(type, group, own == null ? 0 : own.number());
+        group.checksums.starts(own == null ? 0 : own.member(), machine.wrapped(), style().responseFormat(0), style());
+        return OutermostMachine.of(machine, slot -> {}, disk);
     }
 
     private SimulatedStore stored(String type, String name, int store) {
