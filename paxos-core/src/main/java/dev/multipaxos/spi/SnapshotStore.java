@@ -81,7 +81,8 @@ public interface SnapshotStore {
     /**
      * Durably discards an unverified snapshot, without needing free space.
      *
-     * @param failed true if {@code restore} failed on it, false if {@code restore} left a part unread
+     * @param failed true if {@code restore} failed on it or the replay after it differed, false
+     *     if {@code restore} left a part unread
      * @return false if the snapshot is not unverified; nothing has then changed
      * @throws StorageException if the change is not durable; a later start may find either state
      */

@@ -160,6 +160,7 @@ class StarterTest {
         long[] token = new long[1];
         application
                 .withUserConfiguration(JsonBytes.class)
+                .withPropertyValues("multipaxos.response-format=1") // Earlier versions stored no checksums.
                 .run(context -> token[0] = acquire(Applications.node(context), "before"));
         application.run(context -> {
             try (var client = PaxosClient.builder(LockStateMachine.CODEC, LockStateMachine.CODEC)

@@ -319,6 +319,7 @@ final class CatalogDriver implements PooledGroup {
 
     void stop(@Nullable Throwable cause) {
         node.stop(cause);
+        host.writes().add(journal); // The next start must find all groups in the catalog before it connects.
         work.stop();
     }
 

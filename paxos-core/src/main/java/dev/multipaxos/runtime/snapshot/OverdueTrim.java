@@ -16,8 +16,9 @@ final class OverdueTrim {
     /** The causes of a delay. Each text ends with the remedy, in one sentence. */
     enum Cause {
         NONE(""),
-        RESTORE_FAILED("`restore` failed at an earlier start, so the node keeps its whole log. Correct `writeTo` or"
-                + " `restore`, take a snapshot, and restart the node"),
+        RESTORE_FAILED(
+                "`restore` failed at an earlier start, or the replay after it differed, so the node keeps its whole"
+                        + " log. Correct the cause that the start has named, take a snapshot, and restart the node"),
         RESTORE_PARTIAL("`restore` left a part of a snapshot unread, so the node writes no snapshots. Make `restore`"
                 + " read to the end of the stream, and restart the node"),
         TRANSFER("a member or a backup that receives a snapshot needs the log after it. Wait, speed up the transfer or"

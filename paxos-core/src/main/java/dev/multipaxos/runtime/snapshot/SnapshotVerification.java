@@ -133,9 +133,9 @@ final class SnapshotVerification {
             if (!warned) {
                 warned = true;
                 LOG.warn(
-                        "node {} keeps its whole log although {}: `restore` failed at an earlier start, and"
-                                + " has not succeeded since. If you have not done so yet, correct `writeTo` or"
-                                + " `restore`. Then restart the node: as soon as it has restored a snapshot, it"
+                        "node {} keeps its whole log although {}: `restore` failed at an earlier start, or the"
+                                + " replay after it differed. If you have not done so yet, correct the cause that the"
+                                + " start has named. Then restart the node: as soon as it has restored a snapshot, it"
                                 + " deletes the log that the snapshot covers",
                         self,
                         why);

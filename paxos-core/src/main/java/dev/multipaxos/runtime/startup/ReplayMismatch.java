@@ -59,7 +59,9 @@ public final class ReplayMismatch extends IllegalStateException {
         return "The replay began with the snapshot of slot " + snapshotSlot + ": check that `restore` sets every"
                 + " field, and that `snapshot` copies every mutable object. "
                 + switch (fate) {
-                    case DISMISSED -> "The next start skips this snapshot, and replays the log instead. ";
+                    case DISMISSED ->
+                        "The next start skips this snapshot, and replays the log instead. The member then keeps its whole"
+                                + " log, until you take a snapshot and restart it with a correct build. ";
                     case KEPT ->
                         "If the snapshot itself is wrong, keep the other members running, and replace this one with"
                                 + " the corrected build. ";

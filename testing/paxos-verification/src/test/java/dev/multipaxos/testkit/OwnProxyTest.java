@@ -72,7 +72,8 @@ class OwnProxyTest {
                     .isEqualTo(3);
             assertThat(warnings.has(WARNING)).isFalse();
 
-            addOne(proxy(counter(Context::session), StateMachine.class));
+            assertThatThrownBy(() -> addOne(proxy(counter(Context::session), StateMachine.class)))
+                    .hasMessageContaining("gives other responses");
 
             assertThat(warnings.lines())
                     .filteredOn(line -> line.contains(WARNING))

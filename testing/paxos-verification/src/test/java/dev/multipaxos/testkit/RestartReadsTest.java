@@ -176,7 +176,8 @@ class RestartReadsTest {
         startNode(new Count() {
                     @Override
                     public void restore(InputStream in) throws IOException {
-                        count = new DataInputStream(in).readInt();
+                        in.skipNBytes(Integer.BYTES);
+                        count = COMMANDS;
                     }
                 })
                 .close();

@@ -122,7 +122,7 @@ final class SnapshotMutants {
                                 "journal/JournalWriter",
                                 "MARK_NOT_RESTATED",
                                 "journal truncation loses the record of the chosen prefix",
-                                "            restate(journalMetadata.mark());\n",
+                                "mark(prefix, journalMetadata.responses(), journalMetadata.promised());",
                                 "")
                         .foundBy("runtime.journal.JournalWriterTest"
                                 + ".journal_metadata_is_appended_again_so_that_it_survives_a_trim"),
