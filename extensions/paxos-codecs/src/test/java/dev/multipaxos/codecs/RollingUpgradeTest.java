@@ -138,11 +138,4 @@ class RollingUpgradeTest {
                 .isInstanceOf(Violation.class)
                 .hasMessageContaining("determinism");
     }
-
-    @Test
-    void anUpgradeOnHostsIsRefused() {
-        SimulationConfig hosts = SimulationConfig.DEFAULT.withGroups(1, 2);
-        assertThatThrownBy(() -> new Simulation(1, hosts, Workload.rollingUpgrade(FIRST, 1, FIRST, 2)))
-                .hasMessageContaining("standalone nodes");
-    }
 }

@@ -214,6 +214,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
 
     /** Called after a slot has been executed. */
     void end(long executed) {
+        long previous = slot;
         slot = executed;
         index = 0;
         if (changed) {
@@ -221,7 +222,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
             checkChange();
         }
         if (upgradeCheck != null) {
-            upgradeCheck.executed(this, slot, inputs);
+            upgradeCheck.executed(this, previous, slot, inputs);
             inputs.clear();
         }
     }

@@ -65,7 +65,7 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
     <D, S extends @Nullable Object> GuardedWorkload<D, S> release(Workload<D, S> release, String remark) {
         Consumer<AssertionError> report = error -> found(error.getMessage() + " (" + remark + ")", error.getCause());
         return new GuardedWorkload<>(
-                release, new Hosted("", places, Collections.newSetFromMap(new IdentityHashMap<>()), report));
+                release, new Hosted(group(), places, Collections.newSetFromMap(new IdentityHashMap<>()), report));
     }
 
     /** {@return another guard of this workload, which reports here with a remark} */

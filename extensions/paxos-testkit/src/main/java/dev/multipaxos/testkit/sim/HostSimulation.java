@@ -34,6 +34,9 @@ final class HostSimulation implements SimulationRun {
         this.swarm = HostSwarm.draw(new SplittableRandom(~seed), config);
         this.world = new WorkloadHosts(seed, swarm.hostsMax() + 1); // One more host may replace a lost one.
         world.follow(swarm);
+        if (workloads.getFirst() instanceof TwoReleases<?, ?> releases) {
+            world.rollOut(releases, swarm.hosts());
+        }
         world.network.reportsExits = Swarm.reportsExits(seed);
         world.segmentBytes = swarm.segmentBytes();
         world.retention = world.retention

@@ -107,7 +107,9 @@ final class HostedMachine extends GroupMachine implements SimulatedStore.Owner {
     @Override
     public void sessionEnded(Context at, long session) {
         begins(at);
-        enter(at, HostInvariantChecker.SESSION_ENDED);
+        if (!owner.load.hasTwoReleases()) { // An earlier release without callbacks does not get this call.
+            enter(at, HostInvariantChecker.SESSION_ENDED);
+        }
         machine.sessionEnded(at, session);
     }
 

@@ -80,6 +80,10 @@ final class Load<C, R extends @Nullable Object> {
         earlier = new EarlierRelease<>(rollout, rollout.releases().from(), workload, determinismCheck);
     }
 
+    boolean hasTwoReleases() {
+        return earlier != null;
+    }
+
     // ---- calls
 
     /** {@return a new command, recorded as invoked} */
@@ -197,15 +201,19 @@ final class Load<C, R extends @Nullable Object> {
     CheckedMachine<?, ?> machine(int node, SplittableRandom checks, boolean mayHaveStore) {
         int incarnation = incarnations.merge(node, 1, Integer::sum);
         Store store = mayHaveStore ? stores.computeIfAbsent((long) node, none -> new Store(workload, node)) : null;
+        return machine(node, incarnation, store, checks);
+    }
+
+    private CheckedMachine<?, ?> machine(int node, int incarnation, @Nullable Store store, SplittableRandom checks) {
         return earlier != null && !earlier.rollout().isUpgraded(node)
                 ? earlier.machine(checks, node, incarnation, store)
                 : new CheckedMachine<>(workload, determinismCheck, checks, node, incarnation, store, null);
     }
 
     /** {@return a state machine for a host} The parameter {@code store} identifies the replica on that host. */
-    CheckedMachine<C, R> machineOnHost(int host, int incarnation, int store, SplittableRandom checks) {
+    CheckedMachine<?, ?> machineOnHost(int host, int incarnation, int store, SplittableRandom checks) {
         Store files = stores.computeIfAbsent(HostInvariantChecker.key(host, store), none -> new Store(workload, store));
-        return new CheckedMachine<>(workload, determinismCheck, checks, host, incarnation, files, null);
+        return machine(host, incarnation, files, checks);
     }
 
     /** Deletes the store of a replica that has left its host. */

@@ -96,7 +96,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
         this.clients = new Clients(this, swarm, random.split(), invariantChecker, config.commandsMax());
         this.restarts = random.split();
         this.rollout = workload instanceof TwoReleases<?, ?> releases
-                ? new Rollout(releases, this, swarm.nodes(), random.split())
+                ? new Rollout(releases, this, swarm.nodes(), this::mayUpgrade, random.split())
                 : null;
         if (rollout != null) {
             load.follow(rollout);

@@ -7,23 +7,33 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 
 /**
- * Restarts the nodes one at a time with the later of {@link TwoReleases}, and decides which release each node and each
+ * Restarts the nodes or hosts one at a time with the later of {@link TwoReleases}, and decides which release each node and each
  * call uses. The schedule does not depend on the length of the run, so a shortened run repeats it.
  */
 final class Rollout {
-    private static final int EVENTS = 2_500; // The average length of a rollout is half of a default run.
+    // The average length of a rollout is half of a default run. On hosts, the unit is the millisecond.
+    private static final int EVENTS = 2_500;
 
     private final TwoReleases<?, ?> releases;
-    private final NodeSimulation simulation;
+    private final SimulatedCluster<?> simulation;
+    private final BooleanSupplier mayBegin;
     private final SplittableRandom random;
     private final int nodes;
     private final List<Integer> waiting = new ArrayList<>(); // the nodes on which the later release is not installed
     private final Set<Integer> upgraded = new HashSet<>(); // the nodes that have started with the later release
     private long nextEvent;
 
-    Rollout(TwoReleases<?, ?> releases, NodeSimulation simulation, int nodes, SplittableRandom random) {
+    Rollout(
+            TwoReleases<?, ?> releases,
+            SimulatedCluster<?> simulation,
+            int nodes,
+            BooleanSupplier mayBegin,
+            SplittableRandom random) {
+        this.mayBegin = mayBegin;
         this.releases = releases;
         this.simulation = simulation;
         this.random = random;
@@ -35,15 +45,19 @@ final class Rollout {
     }
 
     private void planNext() {
-        nextEvent = simulation.events() + 1 + random.nextInt(2 * EVENTS / nodes);
+        nextEvent = simulation.progress() + 1 + random.nextInt(2 * EVENTS / nodes);
     }
 
     void afterEvent() {
-        if (simulation.events() < nextEvent || waiting.isEmpty() || !simulation.mayUpgrade()) {
+        if (simulation.progress() < nextEvent || waiting.isEmpty() || !mayBegin.getAsBoolean()) {
             return;
         }
         planNext();
-        SimulatedNode node = simulation.node(waiting.remove(/* index */ random.nextInt(waiting.size())));
+        restart(simulation, waiting.remove(/* index */ random.nextInt(waiting.size())));
+    }
+
+    private static <P extends SimulatedProcess> void restart(SimulatedCluster<P> simulation, int id) {
+        P node = simulation.node(id);
         simulation.after(0, () -> {
             if (node.isUp() && !simulation.faultsStopped()) {
                 node.stop();
@@ -53,8 +67,8 @@ final class Rollout {
     }
 
     /** Selects the release of a starting node, and returns its version. */
-    int starts(SimulatedNode node) {
-        if (node.impostor() == null && !waiting.contains(node.id()) && upgraded.add(node.id())) {
+    int starts(SimulatedProcess node, boolean isImpostor) {
+        if (!isImpostor && !waiting.contains(node.id()) && upgraded.add(node.id())) {
             node.note(Step.Kind.NOTE, () -> "is upgraded to version " + releases.toVersion());
         }
         return isUpgraded(node.id()) ? releases.toVersion() : releases.fromVersion();
@@ -62,6 +76,11 @@ final class Rollout {
 
     TwoReleases<?, ?> releases() {
         return releases;
+    }
+
+    /** {@return the release with which a node has started} */
+    Workload<?, ?> release(int node) {
+        return isUpgraded(node) ? releases.to() : releases.from();
     }
 
     boolean isUpgraded(int node) {
@@ -78,12 +97,12 @@ final class Rollout {
 
     /** {@return whether the next query comes from the earlier release, so that every node can answer it} */
     boolean isQueryOld() {
-        return upgraded.size() < nodes || random.nextBoolean();
+        return !IntStream.rangeClosed(1, nodes).allMatch(this::isUpgraded) || random.nextBoolean();
     }
 
     /** {@return the codec with which a node checks commands in the layout of {@link Load}, as its release would} */
     Codec<Bytes> commands(int node) {
-        Codec<?> release = (isUpgraded(node) ? releases.to() : releases.from()).commands();
+        Codec<?> release = release(node).commands();
         return new Codec<>() {
             @Override
             public Bytes encode(Bytes command) {

@@ -79,10 +79,8 @@ abstract class SimulatedHost extends SimulatedProcess {
     /** Called when a group has left this host, so that its state machine's store may be deleted. */
     abstract void onGroupLeft(int store);
 
-    /** {@return the style of the responses since the last start} */
-    ResponseStyle style() {
-        return ResponseStyle.USUAL;
-    }
+    /** Selects the release of the application for this start, and sets its options. */
+    void deploy(MemberOptions options) {}
 
     /** Called when the process has ended. */
     void onEnd(boolean isClean, boolean powerLost) {}
@@ -264,7 +262,7 @@ abstract class SimulatedHost extends SimulatedProcess {
         options.limits = world.limits;
         options.retention = world.retention;
         options.groupsMax = GROUPS_MAX;
-        options.responseFormat = style().responseFormat(0);
+        deploy(options);
         return new HostSettings(
                 options, types(), listener, null, world.zones.getOrDefault(id, ""), world.witnesses.contains(id));
     }

@@ -438,7 +438,7 @@ final class SimulatedNode extends SimulatedProcess {
         }
         Rollout rollout = simulation.rollout();
         if (rollout != null) {
-            version = rollout.starts(this);
+            version = rollout.starts(this, stranger != null);
         }
         if (stranger == null) {
             reportLevels();

@@ -78,7 +78,11 @@ public final class Simulation {
         this.seed = seed;
         this.config = config;
         boolean isUpgrade = workloads.stream().anyMatch(TwoReleases.class::isInstance);
-        SimulationConfig allowed = isUpgrade ? TwoReleases.restrict(config) : config;
+        if (isUpgrade && workloads.size() > 1) {
+            throw new IllegalArgumentException(
+                    "a rolling upgrade must be the only workload: test each type separately");
+        }
+        SimulationConfig allowed = isUpgrade && !config.hasHosts() ? TwoReleases.restrict(config) : config;
         this.run = config.hasHosts()
                 ? new HostSimulation(seed, config, List.copyOf(workloads))
                 : new NodeSimulation(seed, allowed, workloads.get(0), faultHook);

@@ -22,9 +22,9 @@ record TwoReleases<C, R extends @Nullable Object>(
 
     /** {@return the configuration without membership changes, which {@link ObservedLevels} cannot follow} */
     static SimulationConfig restrict(SimulationConfig config) {
-        if (config.hasHosts() || config.forced().contains(Fault.NEW_MEMBERS)) {
-            throw new IllegalArgumentException("a rolling upgrade runs on standalone nodes with fixed members: remove"
-                    + " the groups and the forced fault NEW_MEMBERS from the configuration " + config);
+        if (config.forced().contains(Fault.NEW_MEMBERS)) {
+            throw new IllegalArgumentException("a rolling upgrade of standalone nodes has fixed members: remove"
+                    + " the forced fault NEW_MEMBERS from the configuration " + config);
         }
         List<Fault> faults = config.faults().stream()
                 .filter(fault -> fault != Fault.NEW_MEMBERS)

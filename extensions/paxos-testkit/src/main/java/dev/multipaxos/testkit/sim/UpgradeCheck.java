@@ -47,12 +47,15 @@ final class UpgradeCheck {
         return later.usesEvents() && !node.enablesEvents() ? new SnapshotCheck.Place(at).withoutSession() : at;
     }
 
-    /** Called after a node of the earlier release has executed a slot with the given inputs. */
-    void executed(CheckedMachine<?, ?> node, long slot, List<Input> inputs) {
+    /**
+     * Called after a node of the earlier release has executed a slot with the given inputs, in the state of slot {@code
+     * previous}. A host reports only the slots that have inputs.
+     */
+    void executed(CheckedMachine<?, ?> node, long previous, long slot, List<Input> inputs) {
         if (slot <= followed) {
             return;
         }
-        boolean hasSkipped = slot > followed + 1; // for example, with a snapshot from an upgraded node
+        boolean hasSkipped = previous > followed; // for example, with a snapshot from an upgraded node
         followed = slot;
         if (hasSkipped) {
             restoreLater(slot, node.state());

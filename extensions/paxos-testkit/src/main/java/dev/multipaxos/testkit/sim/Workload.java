@@ -41,12 +41,13 @@ public interface Workload<C, R extends @Nullable Object> {
      * time with the later one while the faults and calls continue. Both releases generate commands, and each node
      * checks them with {@link Codec#decodeAtVersion} of its release. The simulation fails if a release cannot read a
      * command that may reach it, or if the releases return different results. Until the cluster version rises, each
-     * release must also restore the snapshots of the other, even if no node sends one. The simulation runs on
-     * standalone nodes, without membership changes. To test the state machine of a group type, pass its {@link
-     * GroupWorkload} in a test without groups.
+     * release must also restore the snapshots of the other, even if no node sends one. Standalone nodes keep
+     * their members. With {@linkplain SimulationConfig#withGroups groups}, the hosts are upgraded in the same way, and
+     * this must be the only workload.
      *
-     * <p>The rollout begins after the first command and takes 2,500 events on average. The cluster version then rises.
-     * The later release's queries begin after the last node is upgraded. The simulation fails in these cases:
+     * <p>The rollout begins after the first command and takes 2,500 events on average, or on hosts as many
+     * milliseconds. The cluster version then rises. The later release's queries begin after the last node is upgraded.
+     * The simulation fails in these cases:
      *
      * <ul>
      *   <li>The earlier release cannot decode a command that the later release accepts at the earlier version. If the
@@ -55,7 +56,7 @@ public interface Workload<C, R extends @Nullable Object> {
      *   <li>The later release cannot decode a command or a result of the earlier one.
      *   <li>One release cannot restore the other's snapshot before the cluster version has risen.
      *   <li>The releases return different results, although they have the same {@link #responseFormat}. The message
-     *       ends with the error with which a member would refuse to start in production.
+     *       includes the error with which a member would refuse to start in production.
      *   <li>The releases have different timers.
      *   <li>Both releases have canonical snapshots, and their states differ. The bytes may differ if the earlier
      *       release restores the same state from them. As in production, the digests of different releases are not

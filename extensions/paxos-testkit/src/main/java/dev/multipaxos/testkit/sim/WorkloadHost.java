@@ -8,6 +8,7 @@ import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.config.JoinConfig;
+import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.host.HostedGroup;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import java.io.DataInputStream;
@@ -26,25 +27,49 @@ final class WorkloadHost extends SimulatedHost {
     private final WorkloadHosts world;
     private final Map<String, GroupType<?, Bytes, Bytes>> types = new LinkedHashMap<>(); // by name
     private final Map<Integer, HostedMachine> machines = new TreeMap<>(); // by store, for the running process
+    private ResponseStyle style = ResponseStyle.USUAL; // This and the format are those of the last start.
+    private int responseFormat;
 
     WorkloadHost(WorkloadHosts world, int id, @Nullable JoinConfig joinConfig) {
         super(world, id, joinConfig);
         this.world = world;
-        // The event loop itself validates commands that use Codec.bytes. A separate thread validates all others.
-        Codec<Bytes> commands = id % 3 == 0 ? Codec.bytes() : Codec.of(Bytes::toArray, Bytes::wrap);
+        defineTypes();
+    }
+
+    private void defineTypes() {
         world.types()
                 .forEach((name, type) -> types.put(
                         name,
                         type.isStored()
                                 ? GroupType.stored(
-                                        name, (group, store) -> stored(name, group, store), commands, Codec.bytes())
-                                : GroupType.of(name, group -> inMemory(name, group), commands, Codec.bytes())));
+                                        name,
+                                        (group, store) -> stored(name, group, store),
+                                        commands(name),
+                                        Codec.bytes())
+                                : GroupType.of(name, group -> inMemory(name, group), commands(name), Codec.bytes())));
+    }
+
+    private Codec<Bytes> commands(String type) {
+        Rollout rollout = world.rolloutOf(type);
+        if (rollout != null) {
+            return rollout.commands(id);
+        }
+        // The event loop itself validates commands that use Codec.bytes. A separate thread validates all others.
+        return id % 3 == 0 ? Codec.bytes() : Codec.of(Bytes::toArray, Bytes::wrap);
     }
 
     @Override
-    ResponseStyle style() {
+    void deploy(MemberOptions options) {
+        Rollout rollout = world.rollout();
+        if (rollout != null) {
+            options.version = rollout.starts(this, false);
+            options.responseFormat = rollout.release(id).responseFormat();
+            defineTypes();
+        }
         ResponseStyle drawn = ResponseStyle.of(world.seed, id, starts());
-        return drawn == ResponseStyle.OTHER_JAVA ? ResponseStyle.USUAL : drawn; // A host takes no Wiring.
+        style = drawn == ResponseStyle.OTHER_JAVA ? ResponseStyle.USUAL : drawn; // A host takes no Wiring.
+        responseFormat = style.responseFormat(options.responseFormat);
+        options.responseFormat = responseFormat;
     }
 
     @Override
@@ -68,7 +93,7 @@ final class WorkloadHost extends SimulatedHost {
                 .orElseThrow()
                 .on(id);
         HostedMachine machine = machine(type, group, own == null ? 0 : own.number());
-        group.checksums.starts(own == null ? 0 : own.member(), machine.wrapped(), style().responseFormat(0), style());
+        group.checksums.starts(own == null ? 0 : own.member(), machine.wrapped(), responseFormat, style);
         return OutermostMachine.of(machine, slot -> {}, disk);
     }
 

@@ -21,6 +21,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -41,9 +42,28 @@ final class WorkloadHosts extends SimulatedHosts<WorkloadHost> {
     private final List<HostedMachine> inSlot = new ArrayList<>();
     private Consumer<WorkloadGroup> onNewGroup = group -> {};
     private int largeGroups;
+    private @Nullable Rollout rollout; // null unless the workload has two releases
 
     WorkloadHosts(long seed, int hostsMax) {
         super(seed, hostsMax);
+    }
+
+    /** Makes the initial hosts start with the earlier release. They are upgraded after the first command. */
+    void rollOut(TwoReleases<?, ?> releases, int hosts) {
+        BooleanSupplier mayBegin =
+                () -> isInjecting() && groups.values().stream().anyMatch(group -> group.load.hasExecuted());
+        rollout = new Rollout(releases, this, hosts, mayBegin, random.split());
+    }
+
+    @Nullable
+    Rollout rollout() {
+        return rollout;
+    }
+
+    /** {@return the rollout if it concerns the given group type, otherwise null} */
+    @Nullable
+    Rollout rolloutOf(String type) {
+        return type.equals(FILLER) ? null : rollout;
     }
 
     /**
@@ -72,7 +92,8 @@ final class WorkloadHosts extends SimulatedHosts<WorkloadHost> {
     }
 
     private static String nameOf(Workload<?, ?> workload, int index) {
-        return workload instanceof GroupWorkload<?, ?> named ? named.groupName(index) : "g" + index;
+        Workload<?, ?> latest = workload instanceof TwoReleases<?, ?> releases ? releases.to() : workload;
+        return latest instanceof GroupWorkload<?, ?> named ? named.groupName(index) : "g" + index;
     }
 
     private <C, R> boolean isStored(Workload<C, R> workload, int index) {
@@ -134,6 +155,10 @@ final class WorkloadHosts extends SimulatedHosts<WorkloadHost> {
             Workload<?, ?> workload = requireNonNull(types.get(type)).workload();
             WorkloadGroup group = new WorkloadGroup(
                     checker, guarded(workload, checker.name, checker::report), isLarge, random.split(), this::now);
+            Rollout ofType = rolloutOf(type);
+            if (ofType != null) {
+                group.load.follow(ofType);
+            }
             groups.put(checker.id, group);
             onNewGroup.accept(group);
         }
@@ -149,6 +174,9 @@ final class WorkloadHosts extends SimulatedHosts<WorkloadHost> {
         throwIfViolated(); // A failed check may have left a slot incomplete.
         inSlot.forEach(HostedMachine::endSlot);
         inSlot.clear();
+        if (rollout != null) {
+            rollout.afterEvent();
+        }
     }
 
     // ---- calls

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Codec;
+import dev.multipaxos.testkit.sim.SimulationConfig;
 import dev.multipaxos.testkit.sim.Workload;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -46,6 +47,12 @@ class BrokenUpgradesTest {
     void a_new_format_that_is_written_from_the_start_fails_every_seed() {
         assertUnreadable(inEverySeed(Impatient::new));
         assertUnreadable(failures(SEEDS, new Release(Impatient::new, true).afterFirst()));
+    }
+
+    @Test
+    void a_new_format_that_is_written_from_the_start_is_caught_on_hosts() {
+        assertThat(firstFailure(SimulationConfig.parse("groups=1"), new Release(Impatient::new, false)::afterFirst))
+                .contains("unknown format 2 " + IN_EARLIER);
     }
 
     @Test

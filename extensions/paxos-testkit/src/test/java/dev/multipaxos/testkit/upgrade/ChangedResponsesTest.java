@@ -16,12 +16,14 @@ import dev.multipaxos.testkit.junit.ClusterTest;
 import dev.multipaxos.testkit.sim.GroupWorkload;
 import dev.multipaxos.testkit.sim.Simulation;
 import dev.multipaxos.testkit.sim.SimulationConfig;
-import dev.multipaxos.testkit.sim.Violation;
 import dev.multipaxos.testkit.sim.Workload;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -136,14 +138,37 @@ class ChangedResponsesTest {
 
     @Test
     void a_new_wording_in_the_same_format_fails_although_no_command_follows_the_rollout() {
-        Simulation simulation = new Simulation(
-                1,
-                SimulationConfig.parse("faults=none,commands=3"),
-                new Tills(Reworded::new, "the sum is ", 0).afterFirst());
+        for (String config : List.of("faults=none,commands=3", "faults=none,commands=3,groups=1")) {
+            assertThat(firstFailure(
+                            SimulationConfig.parse(config), new Tills(Reworded::new, "the sum is ", 0)::afterFirst))
+                    .matches(PRODUCTION_MESSAGE);
+        }
+    }
 
-        assertThatThrownBy(() -> simulation.run(5_000))
-                .isInstanceOfSatisfying(
-                        Violation.class, found -> assertThat(found.what()).matches(PRODUCTION_MESSAGE));
+    @Test
+    void a_new_wording_in_a_new_format_passes_on_hosts_whose_version_rises() {
+        Set<Integer> versions = new HashSet<>();
+        class Watched extends Reworded {
+            @Override
+            public String apply(Context at, Long amount) {
+                versions.add(at.version());
+                return super.apply(at, amount);
+            }
+        }
+        SimulationConfig hosts = SimulationConfig.parse("faults=none,groups=2");
+
+        new Simulation(1, hosts, new Tills(Watched::new, "the sum is ", 1).afterFirst()).run(5_000);
+
+        assertThat(versions).contains(1, 2);
+    }
+
+    @Test
+    void an_upgrade_must_be_the_only_workload_of_its_hosts() {
+        Tills tills = new Tills(Till::new, "total ", 0);
+
+        assertThatThrownBy(
+                        () -> new Simulation(1, SimulationConfig.parse("groups=2"), List.of(tills, tills.afterFirst())))
+                .hasMessageStartingWith("a rolling upgrade must be the only workload");
     }
 
     @ClusterTest(seeds = 4)

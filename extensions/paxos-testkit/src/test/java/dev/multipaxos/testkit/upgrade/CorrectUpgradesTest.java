@@ -59,6 +59,11 @@ class CorrectUpgradesTest {
     }
 
     @ClusterTest(seeds = 2)
+    void a_release_may_add_a_command_and_a_snapshot_format_on_hosts(ClusterSimulation cluster) {
+        cluster.groups(1, 3).run(new Release.WithCorrections(Meter.WithPeak::new, 2).afterFirst());
+    }
+
+    @ClusterTest(seeds = 2)
     void a_release_may_replace_a_new_command_in_admit(ClusterSimulation cluster) {
         class Translating extends Meter implements AdmittingStateMachine<Long, Long> {
             @Override
