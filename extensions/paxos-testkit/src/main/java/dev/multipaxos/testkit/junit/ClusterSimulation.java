@@ -59,9 +59,9 @@ public final class ClusterSimulation {
      * retire hosts. {@link #nodes} sets the number of initial hosts.
      *
      * <p>A simulated host does not run the application's code that creates, moves or calls groups, nor its {@code
-     * HostListener}. Wiped or copied disks and {@link Fault#UPGRADES} are not simulated on hosts. Each replica of a stored
-     * type gets its own directory, so the simulation passes even if the factory omits the store number from its file
-     * names.
+     * HostListener}. Wiped or copied disks and {@link Fault#UPGRADES} are not simulated on hosts. Each replica of a
+     * stored type gets its own directory, so the simulation passes even if the factory omits the store number from its
+     * file names.
      *
      * @param fewest the minimum number of groups, at least 1
      * @param most the maximum number of groups, at most 10,000

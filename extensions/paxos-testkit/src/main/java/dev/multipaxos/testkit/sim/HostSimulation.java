@@ -95,6 +95,12 @@ final class HostSimulation implements SimulationRun {
     }
 
     private void recover(@Nullable Assurances frozen) {
+        Rollout rollout = world.rollout();
+        if (rollout != null && rollout.finish()) {
+            // A new group that uses events waits for the end of a deployment (decision 91). The upgraded hosts restart
+            // too, so that they forget the release of a host that is lost.
+            world.up().forEach(SimulatedHost::kill);
+        }
         HostRecovery recovery = new HostRecovery(world);
         recovery.heal();
         if (world.random.nextInt(3) == 0 && swarm.hosts() >= HostSwarm.REPLICAS) {

@@ -66,6 +66,16 @@ final class Rollout {
         });
     }
 
+    /** Installs the later release for all further starts, and returns whether some node has not started with it. */
+    boolean finish() {
+        waiting.clear();
+        return !isComplete();
+    }
+
+    private boolean isComplete() {
+        return IntStream.rangeClosed(1, nodes).allMatch(this::isUpgraded);
+    }
+
     /** Selects the release of a starting node, and returns its version. */
     int starts(SimulatedProcess node, boolean isImpostor) {
         if (!isImpostor && !waiting.contains(node.id()) && upgraded.add(node.id())) {
@@ -97,7 +107,7 @@ final class Rollout {
 
     /** {@return whether the next query comes from the earlier release, so that every node can answer it} */
     boolean isQueryOld() {
-        return !IntStream.rangeClosed(1, nodes).allMatch(this::isUpgraded) || random.nextBoolean();
+        return !isComplete() || random.nextBoolean();
     }
 
     /** {@return the codec with which a node checks commands in the layout of {@link Load}, as its release would} */

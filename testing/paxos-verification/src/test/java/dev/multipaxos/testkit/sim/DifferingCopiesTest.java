@@ -205,8 +205,9 @@ class DifferingCopiesTest {
     }
 
     @Test
-    void members_with_different_application_versions_may_return_different_results() throws Exception {
+    void members_with_different_response_formats_may_return_different_results() throws Exception {
         SteppedCluster cluster = cluster(id -> new Sum());
+        cluster.raiseResponseFormat();
         for (int id = 1; id <= SteppedCluster.SIZE; id++) {
             cluster.restart(
                     id,

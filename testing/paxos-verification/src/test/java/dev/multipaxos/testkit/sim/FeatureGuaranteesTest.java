@@ -272,6 +272,7 @@ class FeatureGuaranteesTest {
         cluster.start(1, 1, 2, 3);
         cluster.await(cluster.follower().propose(0)).join();
         cluster.machines = feature.machines;
+        cluster.responseFormat = 1; // The alarm responds differently to the first command.
         for (int id = 1; id <= 2; id++) {
             cluster.start(2, id);
             assertThat(cluster.await(cluster.member(id).propose(0))).isCompleted();

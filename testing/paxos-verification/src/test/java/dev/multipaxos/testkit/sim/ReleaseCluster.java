@@ -71,6 +71,7 @@ final class ReleaseCluster {
             options.libraryLevel = level;
             options.limits = LIMITS;
             options.version = version;
+            options.responseFormat = responseFormat;
             if (kind == Kind.HOSTS) {
                 options.groupsMax = 10;
                 host = HostRuntime.open(
@@ -164,6 +165,8 @@ final class ReleaseCluster {
     final Kind kind;
     /** Creates the state machines of the members that start from now on. */
     Supplier<StateMachine<Long, Long>> machines;
+    /** The format with which members start from now on. */
+    int responseFormat;
 
     private final Membership membership;
     private final SplittableRandom random = new SplittableRandom(1);

@@ -103,6 +103,7 @@ final class SteppedCluster {
             options.limits = Limits.defaults().withAlpha(16).withRing(64);
             options.retention = Retention.defaults().withSnapshotEveryBytes(SEGMENT_BYTES);
             options.version = version;
+            options.responseFormat = responseFormat;
             options.priority = priorities.applyAsInt(id);
             node = SteppedNode.start(
                     new NodeSettings<>(
@@ -298,6 +299,7 @@ final class SteppedCluster {
     private final ArrayDeque<Runnable> arriving = new ArrayDeque<>();
     private long ticks;
     private long restarts;
+    private int responseFormat;
 
     private final TimeSource clock = new TimeSource() {
         @Override
@@ -342,6 +344,11 @@ final class SteppedCluster {
     /** {@return the divergence reports of all members} */
     List<String> differences() {
         return differences;
+    }
+
+    /** Makes the members that start from now on use the next format of responses. */
+    void raiseResponseFormat() {
+        responseFormat++;
     }
 
     /** Kills a member and restarts it with the given state machine and application version. */
