@@ -142,9 +142,17 @@ class CheckedReplayTest {
         }
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void a_crash_leaves_only_the_last_commands_unchecked(Kind kind) {
+    @Test
+    void a_crash_of_a_node_leaves_only_the_last_commands_unchecked() {
+        crashAndExpectRefusal(Kind.NODES);
+    }
+
+    @Test
+    void a_crash_of_a_host_leaves_only_the_last_commands_unchecked() {
+        crashAndExpectRefusal(Kind.HOSTS);
+    }
+
+    private static void crashAndExpectRefusal(Kind kind) {
         try (Banks banks = new Banks(kind, 1)) {
             banks.depositThirty(1);
             banks.crash(1);
@@ -153,9 +161,17 @@ class CheckedReplayTest {
         }
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void a_close_covers_a_command_that_ends_after_the_event_loop(Kind kind) {
+    @Test
+    void the_close_of_a_node_covers_a_command_that_ends_after_the_event_loop() {
+        closeDuringCommandAndExpectRefusal(Kind.NODES);
+    }
+
+    @Test
+    void the_close_of_a_host_covers_a_command_that_ends_after_the_event_loop() {
+        closeDuringCommandAndExpectRefusal(Kind.HOSTS);
+    }
+
+    private static void closeDuringCommandAndExpectRefusal(Kind kind) {
         try (Banks banks = new Banks(kind, 1, WAITS_FOR_CLOSE)) {
             CompletableFuture<String> deposit = banks.member(1).group().propose(10L);
             Bank bank = banks.machines.get(1);

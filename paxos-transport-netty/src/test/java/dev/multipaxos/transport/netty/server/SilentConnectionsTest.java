@@ -193,7 +193,8 @@ class SilentConnectionsTest {
                 }
             }
             awaitCalls(cluster, "the snapshots", DEADLINE);
-            cluster.bytesPerSecond = snapshotBytes / 4;
+            // A receiver waits for its provider for as long as the transfer has run, which must exceed the stop.
+            cluster.bytesPerSecond = snapshotBytes / 10;
             lagging.isPaused = false;
             cluster.await("half of the snapshot", DEADLINE, () -> bulkBytes(cluster) > snapshotBytes / 2);
 
@@ -204,7 +205,7 @@ class SilentConnectionsTest {
             leader.isPaused = false;
             lagging.isPaused = false;
 
-            cluster.await("the snapshot", ofSeconds(10), () -> lagging.machine.count == leader.machine.count);
+            cluster.await("the snapshot", ofSeconds(25), () -> lagging.machine.count == leader.machine.count);
             assertThat(bulkBytes(cluster))
                     .as("the transfer resumes where it stopped")
                     .isLessThan(3L * snapshotBytes / 2);

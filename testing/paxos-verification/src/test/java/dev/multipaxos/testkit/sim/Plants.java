@@ -38,6 +38,7 @@ final class Plants {
                     LevelMutants.all(),
                     EventMutants.all(),
                     CopyMutants.all(),
+                    ReplayMutants.all(),
                     AssuranceMutants.all(),
                     MemberMutants.deciding(),
                     MemberMutants.storages(),
