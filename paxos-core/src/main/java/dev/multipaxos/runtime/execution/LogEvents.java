@@ -69,19 +69,11 @@ public final class LogEvents {
     }
 
     private static boolean hasCallbacks(StateMachine<?, ?> layer) {
-        return implement(layer, "nextTimer") || hasSessionEnded(layer);
+        return MachineLayers.declares(layer, "nextTimer") || hasSessionEnded(layer);
     }
 
     private static boolean hasSessionEnded(StateMachine<?, ?> layer) {
-        return implement(layer, "sessionEnded", StateMachine.Context.class, long.class);
-    }
-
-    private static boolean implement(StateMachine<?, ?> machine, String method, Class<?>... parameters) {
-        try {
-            return machine.getClass().getMethod(method, parameters).getDeclaringClass() != StateMachine.class;
-        } catch (NoSuchMethodException e) {
-            throw new IllegalStateException("every state machine has the method " + method, e);
-        }
+        return MachineLayers.declares(layer, "sessionEnded", StateMachine.Context.class, long.class);
     }
 
     boolean areUsed() {

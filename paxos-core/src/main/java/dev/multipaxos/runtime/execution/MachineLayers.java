@@ -64,6 +64,22 @@ public final class MachineLayers {
         return of(machine).stream().anyMatch(type::isInstance);
     }
 
+    /** {@return whether any layer, apart from a proxy with a known target, implements a default method} */
+    @SuppressWarnings("ReferenceEquality")
+    static boolean overrides(StateMachine<?, ?> machine, String method, Class<?>... parameters) {
+        return of(machine).stream()
+                .anyMatch(layer -> withoutProxy(layer) == layer && declares(layer, method, parameters));
+    }
+
+    /** {@return whether the class of one layer implements a default method} */
+    static boolean declares(StateMachine<?, ?> layer, String method, Class<?>... parameters) {
+        try {
+            return layer.getClass().getMethod(method, parameters).getDeclaringClass() != StateMachine.class;
+        } catch (NoSuchMethodException e) {
+            throw new IllegalStateException("every state machine has the method " + method, e);
+        }
+    }
+
     /** {@return a class that locates the application's code} A JDK proxy has no location. */
     public static Class<?> applicationClass(StateMachine<?, ?> machine) {
         return (Proxy.isProxyClass(machine.getClass()) ? innermost(machine) : machine).getClass();

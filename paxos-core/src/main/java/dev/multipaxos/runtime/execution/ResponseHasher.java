@@ -27,11 +27,13 @@ public final class ResponseHasher<R> {
 
     private final StateMachine<?, R> machine;
     private final ResponseEncoder<R> encoder;
+    private final boolean hasComparable; // The call is skipped otherwise, because it may pass through aspects.
     private boolean warned;
 
-    ResponseHasher(StateMachine<?, R> machine, ResponseEncoder<R> encoder) {
+    ResponseHasher(InterruptClearingMachine<?, R> machine, ResponseEncoder<R> encoder) {
         this.machine = machine;
         this.encoder = encoder;
+        this.hasComparable = MachineLayers.overrides(machine.wrapped(), "comparable", Object.class);
     }
 
     /**
@@ -58,7 +60,7 @@ public final class ResponseHasher<R> {
             return UNKNOWN;
         }
         try {
-            R compared = machine.comparable(response);
+            R compared = hasComparable ? machine.comparable(response) : response;
             return compared == null && response != null
                     ? 0
                     : hash(compared == response ? encoded : encoder.encodeOrThrow(compared));

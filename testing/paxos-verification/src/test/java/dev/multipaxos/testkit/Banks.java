@@ -16,6 +16,8 @@ import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Timing;
 import dev.multipaxos.fixtures.Cluster;
+import dev.multipaxos.spi.ForwardingTransport;
+import dev.multipaxos.spi.Transport;
 import dev.multipaxos.testkit.Bank.Trait;
 import java.util.Map;
 import java.util.Set;
@@ -112,7 +114,7 @@ final class Banks implements AutoCloseable {
                         ? builder.member(id, membership)
                         : builder.join(new dev.multipaxos.Member(id, "local:" + id), "local:1"))
                 .storage(disk(id))
-                .transport(network.transport(id))
+                .transport(transport(id))
                 .timing(Timing.defaults().withCallDeadline(LONG))
                 .retention(retention)
                 .version(version)
@@ -127,7 +129,7 @@ final class Banks implements AutoCloseable {
                 .types(type(id, traits))
                 .member(id, membership)
                 .storage(disk(id))
-                .transport(network.transport(id))
+                .transport(transport(id))
                 .timing(Timing.defaults().withCallDeadline(LONG))
                 .version(version)
                 .responseFormat(responseFormat)
@@ -145,6 +147,17 @@ final class Banks implements AutoCloseable {
                 .start();
         var group = host.group(type(id, traits), GROUP);
         return new Member(group, group::snapshot, host::close, host, failure);
+    }
+
+    /** A member closes its transport when its event loop has ended, and before it waits for its state machine. */
+    private Transport transport(int id) {
+        return new ForwardingTransport(network.transport(id)) {
+            @Override
+            public void close() {
+                super.close();
+                machines.values().forEach(bank -> bank.closing.complete(true));
+            }
+        };
     }
 
     MemoryStorage disk(int id) {

@@ -173,10 +173,9 @@ class CheckedReplayTest {
 
     private static void closeDuringCommandAndExpectRefusal(Kind kind) {
         try (Banks banks = new Banks(kind, 1, WAITS_FOR_CLOSE)) {
-            CompletableFuture<String> deposit = banks.member(1).group().propose(10L);
+            CompletableFuture<String> unused = banks.member(1).group().propose(10L);
             Bank bank = banks.machines.get(1);
             Cluster.await(() -> bank.applied.get() == 1);
-            CompletableFuture<?> unused = deposit.whenComplete((response, failure) -> bank.closing.complete(true));
 
             assertThat(banks.refusal(1, BONUS)).contains(DIFFERS);
         }

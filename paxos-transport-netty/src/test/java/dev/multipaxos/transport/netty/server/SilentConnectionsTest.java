@@ -193,8 +193,9 @@ class SilentConnectionsTest {
                 }
             }
             awaitCalls(cluster, "the snapshots", DEADLINE);
-            // A receiver waits for its provider for as long as the transfer has run, which must exceed the stop.
-            cluster.bytesPerSecond = snapshotBytes / 10;
+            // The third member's snapshot has other bytes, so a change to that provider would start over.
+            cluster.members.forEach(member -> member.isPaused = member.id != leader.id);
+            cluster.bytesPerSecond = snapshotBytes / 4;
             lagging.isPaused = false;
             cluster.await("half of the snapshot", DEADLINE, () -> bulkBytes(cluster) > snapshotBytes / 2);
 
@@ -205,7 +206,7 @@ class SilentConnectionsTest {
             leader.isPaused = false;
             lagging.isPaused = false;
 
-            cluster.await("the snapshot", ofSeconds(25), () -> lagging.machine.count == leader.machine.count);
+            cluster.await("the snapshot", ofSeconds(15), () -> lagging.machine.count == leader.machine.count);
             assertThat(bulkBytes(cluster))
                     .as("the transfer resumes where it stopped")
                     .isLessThan(3L * snapshotBytes / 2);
