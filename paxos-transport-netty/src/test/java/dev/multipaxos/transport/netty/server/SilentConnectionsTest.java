@@ -193,6 +193,8 @@ class SilentConnectionsTest {
                 }
             }
             awaitCalls(cluster, "the snapshots", DEADLINE);
+            // The third member's snapshot has other bytes, so a change to that provider would start over.
+            cluster.members.forEach(member -> member.isPaused = member.id != leader.id);
             cluster.bytesPerSecond = snapshotBytes / 4;
             lagging.isPaused = false;
             cluster.await("half of the snapshot", DEADLINE, () -> bulkBytes(cluster) > snapshotBytes / 2);
@@ -204,7 +206,7 @@ class SilentConnectionsTest {
             leader.isPaused = false;
             lagging.isPaused = false;
 
-            cluster.await("the snapshot", ofSeconds(10), () -> lagging.machine.count == leader.machine.count);
+            cluster.await("the snapshot", ofSeconds(15), () -> lagging.machine.count == leader.machine.count);
             assertThat(bulkBytes(cluster))
                     .as("the transfer resumes where it stopped")
                     .isLessThan(3L * snapshotBytes / 2);
