@@ -96,9 +96,10 @@ final class HostSimulation implements SimulationRun {
 
     private void recover(@Nullable Assurances frozen) {
         Rollout rollout = world.rollout();
-        if (rollout != null && rollout.finish()) {
+        if (rollout != null) {
             // A new group that uses events waits for the end of a deployment (decision 91). The upgraded hosts restart
-            // too, so that they forget the release of a host that is lost.
+            // too, so that they forget the release that an absent host last announced.
+            rollout.finish();
             world.up().forEach(SimulatedHost::kill);
         }
         HostRecovery recovery = new HostRecovery(world);

@@ -66,10 +66,9 @@ final class Rollout {
         });
     }
 
-    /** Installs the later release for all further starts, and returns whether some node has not started with it. */
-    boolean finish() {
+    /** Installs the later release for all further starts. */
+    void finish() {
         waiting.clear();
-        return !isComplete();
     }
 
     private boolean isComplete() {
