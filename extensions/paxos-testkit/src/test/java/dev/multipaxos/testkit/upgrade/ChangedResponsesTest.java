@@ -190,13 +190,10 @@ class ChangedResponsesTest {
 
     @Test
     void the_responses_in_the_new_format_are_still_compared_with_each_other() {
-        AtomicLong instances = new AtomicLong();
         class Signing extends Reworded {
-            private final long instance = instances.incrementAndGet();
-
             @Override
             public String query(Long ignored) {
-                return super.query(ignored) + " at " + instance;
+                return super.query(ignored) + " at " + System.identityHashCode(this);
             }
         }
         assertThat(firstFailure(new Tills(Signing::new, "the sum is ", 1)::afterFirst))
