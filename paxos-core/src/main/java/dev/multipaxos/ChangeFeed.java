@@ -253,7 +253,8 @@ public final class ChangeFeed<C> {
     private Change<C> decode(FeedResponse.Executed command) {
         Position position = new Position(command.slot(), command.index());
         try {
-            return new Change<>(position, codec.decode(command.payload()));
+            Bytes payload = command.payload();
+            return new Change<>(position, command.isExact() ? codec.decodeExactly(payload) : codec.decode(payload));
         } catch (RuntimeException e) {
             throw new ApplicationFailure("the consumer's codec cannot decode the command at " + position, e, "");
         }

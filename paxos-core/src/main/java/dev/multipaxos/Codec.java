@@ -61,6 +61,22 @@ public interface Codec<T extends @Nullable Object> {
     T decode(Bytes bytes);
 
     /**
+     * Decodes a command or a query, and throws if {@link #decode} would ignore a part of it, such as a field that only
+     * a later version of the application knows. A member that ignored that part would diverge from the others. Results
+     * are decoded with {@link #decode} instead. So are the commands that entered the log while a member ran a library
+     * without this method, because they must replay with their old meaning.
+     *
+     * <p>Every member stops at a chosen command for which this method throws, so {@link #decodeAtVersion} must refuse
+     * such a command too. A codec that wraps another codec must forward both methods.
+     *
+     * @param bytes the encoded command or query
+     * @return the same value as {@link #decode}, which the default implementation calls
+     */
+    default T decodeExactly(Bytes bytes) {
+        return decode(bytes);
+    }
+
+    /**
      * Decodes a command that is about to enter the log, and refuses it if it needs a later {@linkplain
      * PaxosNode.Builder#version version of the application} than the given one. This keeps a new command away from the
      * members that have not been upgraded. A command that is accepted at one version must be accepted at all later
@@ -68,12 +84,12 @@ public interface Codec<T extends @Nullable Object> {
      *
      * @param bytes the encoded command
      * @param version a version of the application, usually the cluster version
-     * @return the command; by default the result of {@link #decode}
+     * @return the command; by default the result of {@link #decodeExactly}
      * @throws PaxosException.NotExecuted if the command needs a later version. The message should name the part of the
      *     command that is new
      */
     default T decodeAtVersion(Bytes bytes, int version) {
-        return decode(bytes);
+        return decodeExactly(bytes);
     }
 
     /**

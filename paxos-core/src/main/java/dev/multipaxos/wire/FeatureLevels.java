@@ -19,17 +19,17 @@ import org.jspecify.annotations.Nullable;
  *     {@code StoreBinding}, which is verified at startup. Level 8 adds {@code ControlMessage.ServiceRequest}. Level 9
  *     adds the second format of the catalog, and operator requests that name a group. Level 10 executes the commands of
  *     a session in order. Level 11 adds format 2 of {@code paxos-ranges}. Level 12 adds flow control. Level 13 adds
- *     {@link #LOCKS}, {@link #SESSIONS} and {@link #REQUEST_SPANS}
+ *     {@link #LOCKS}, {@link #SESSIONS} and {@link #REQUEST_SPANS}. Level 14 adds {@link #EXACT_COMMANDS}
  * @param version the version that the application declares
  * @param valueBytes the maximum command size; 0 means the size set at bootstrap
  * @param frameBytes the maximum frame size; 0 means the size set at bootstrap
  * @param enabledLevel the highest level whose rules of execution, such as timers and order, apply. It is below {@code
- *     level} only in a group at {@link #STANDARD}, which must not enable those rules
+ *     level} only in a group at {@link #LOCKS} or above, which must not enable those rules
  */
 public record FeatureLevels(int level, int version, int valueBytes, int frameBytes, int enabledLevel) {
 
     /** The feature level of this version of the library. */
-    public static final int KNOWN = 13;
+    public static final int KNOWN = 14;
 
     /** The levels that every version supports. */
     public static final FeatureLevels NONE = new FeatureLevels(0, 0, 0, 0);
@@ -76,23 +76,26 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
      */
     public static final FeatureLevels FLOW = new FeatureLevels(12, 0, 0, 0);
 
-    /**
-     * The level to which every group rises once all its members support it. It enables none of the features of the
-     * lower levels, because those depend on the state machine.
-     */
-    public static final FeatureLevels STANDARD = new FeatureLevels(13, 0, 0, 0, 0);
-
-    /** Required for the locks that every group has. */
-    public static final FeatureLevels LOCKS = STANDARD;
+    /** Required for the locks that every group has. This is the lowest level to which a group rises on its own. */
+    public static final FeatureLevels LOCKS = new FeatureLevels(13, 0, 0, 0, 0);
 
     /**
      * From this level on, a full session table defers commands instead of evicting a live session, and the log can
      * record that a command was refused.
      */
-    public static final FeatureLevels SESSIONS = STANDARD;
+    public static final FeatureLevels SESSIONS = LOCKS;
 
     /** From this level on, request tables do not compare the times of ids with log time. */
-    public static final FeatureLevels REQUEST_SPANS = STANDARD;
+    public static final FeatureLevels REQUEST_SPANS = LOCKS;
+
+    /** From this level on, the commands in the log are decoded with {@link dev.multipaxos.Codec#decodeExactly}. */
+    public static final FeatureLevels EXACT_COMMANDS = new FeatureLevels(14, 0, 0, 0, 0);
+
+    /**
+     * The level to which every group rises once all its members support it. It enables none of the features of the
+     * levels below {@link #LOCKS}, because those depend on the state machine.
+     */
+    public static final FeatureLevels STANDARD = EXACT_COMMANDS;
 
     private static final Parser<CommonProto.Levels> PARSER = HeaderFields.parser(CommonProto.Levels.parser());
 

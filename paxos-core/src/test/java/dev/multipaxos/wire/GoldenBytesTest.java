@@ -456,7 +456,7 @@ class GoldenBytesTest {
                         new FeedResponse(
                                         FeedResponse.Outcome.TRUNCATED,
                                         "why",
-                                        List.of(new FeedResponse.Executed(40, 3, Bytes.utf8("put"))),
+                                        List.of(new FeedResponse.Executed(40, 3, Bytes.utf8("put"), false)),
                                         41,
                                         1,
                                         cursors)
@@ -472,7 +472,26 @@ class GoldenBytesTest {
                         LEVELS,
                         null,
                         LIFE,
-                        new StoredMetadata(5, cursors, 30, List.of(new StoredMetadata.Skipped(41, 1, 2))).encode()));
+                        new StoredMetadata(5, cursors, 30, List.of(new StoredMetadata.Skipped(41, 1, 2)), 0).encode()));
+        all.put(
+                "client.QueryResult exact-feed",
+                new ClientMessage.QueryResult(
+                        7,
+                        ClientMessage.Status.OK,
+                        FeedResponse.page(List.of(new FeedResponse.Executed(40, 3, Bytes.utf8("put"), true)), 41, 0)
+                                .encode()));
+        all.put(
+                "snapshot.Header with-exact-slots",
+                new SnapshotPart.Header(
+                        43,
+                        1,
+                        2,
+                        1,
+                        2,
+                        LEVELS,
+                        null,
+                        LIFE,
+                        new StoredMetadata(0, List.of(), 0, List.of(), 40).encode()));
         all.put(
                 "snapshot.Header",
                 new SnapshotPart.Header(43, 1_790_000_000_000L, 1_790_000_000_007L, 1, 2, FeatureLevels.NONE, null));

@@ -95,7 +95,7 @@ public final class CommandAdmission<C> {
 
     private Decision decide(Sender sender, Bytes payload) {
         try {
-            C command = codec.decode(payload);
+            C command = codec.decodeExactly(payload);
             InterruptFlag.clear();
             C admitted = Objects.requireNonNull(machine).admit(sender, command);
             InterruptFlag.clear();

@@ -383,7 +383,7 @@ public final class Execution<C, R> implements SlotExecution {
         wasApplied = true;
         C decoded;
         try {
-            decoded = decode(command.payload());
+            decoded = decodeChosen(at.slot(), command.payload());
         } catch (Throwable thrown) {
             throw new ApplicationFailure(
                     "the codec cannot decode " + named(at, command),
@@ -410,9 +410,22 @@ public final class Execution<C, R> implements SlotExecution {
         return responseEncoder.encode(result);
     }
 
-    private C decode(Bytes command) {
+    /** An earlier slot may have been executed without a part of its command, and must replay in the same way. */
+    private C decodeChosen(long slot, Bytes command) {
+        if (levels.now().covers(FeatureLevels.EXACT_COMMANDS)) {
+            metadata.decodedExactly(slot);
+            return decode(command);
+        }
         try {
             return commandCodec.decode(command);
+        } finally {
+            InterruptFlag.clear();
+        }
+    }
+
+    private C decode(Bytes commandOrQuery) {
+        try {
+            return commandCodec.decodeExactly(commandOrQuery);
         } finally {
             InterruptFlag.clear();
         }

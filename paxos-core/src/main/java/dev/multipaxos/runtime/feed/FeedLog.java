@@ -112,7 +112,7 @@ public record FeedLog(
                     if (bytes > pageBytes && !commands.isEmpty()) {
                         return FeedResponse.page(commands, slot, index);
                     }
-                    commands.add(new FeedResponse.Executed(slot, index, command.payload()));
+                    commands.add(new FeedResponse.Executed(slot, index, command.payload(), metadata.isExact(slot)));
                 }
             }
         }

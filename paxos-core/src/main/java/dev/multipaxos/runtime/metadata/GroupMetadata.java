@@ -35,6 +35,7 @@ public final class GroupMetadata {
     private final List<ObjLongConsumer<String>> deletionListeners = new ArrayList<>();
     private int lastNodeId;
     private long lastSlot; // The last executed slot with commands; 0 while there is no cursor.
+    private volatile long exactFrom; // The first slot whose commands were decoded exactly; 0 while there is none.
     private boolean isChanged; // Only the apply thread uses this field.
 
     /**
@@ -120,6 +121,20 @@ public final class GroupMetadata {
         }
     }
 
+    /** Records that the commands of a slot, and so of all later slots, are decoded exactly. */
+    public void decodedExactly(long slot) {
+        if (exactFrom == 0) {
+            exactFrom = slot;
+            isChanged = true;
+        }
+    }
+
+    /** {@return whether the commands of an executed slot were decoded exactly} The change feed then does so too. */
+    public boolean isExact(long slot) {
+        long from = exactFrom;
+        return from != 0 && slot >= from;
+    }
+
     /** Records that a command of the application was not executed. */
     public synchronized void skipped(long slot, int index) {
         skipped.add(slot, index, retainedFrom());
@@ -171,9 +186,10 @@ public final class GroupMetadata {
     /** {@return the state to store} Skipped commands are stored only while there are cursors. */
     public synchronized Bytes encode() {
         if (cursors.isEmpty()) {
-            return lastNodeId == 0 ? Bytes.EMPTY : new StoredMetadata(lastNodeId, List.of(), 0, List.of()).encode();
+            return new StoredMetadata(lastNodeId, List.of(), 0, List.of(), exactFrom).encode();
         }
-        return new StoredMetadata(lastNodeId, cursors(), skipped.completeFrom(), skipped.between(0, Long.MAX_VALUE))
+        return new StoredMetadata(
+                        lastNodeId, cursors(), skipped.completeFrom(), skipped.between(0, Long.MAX_VALUE), exactFrom)
                 .encode();
     }
 
@@ -182,6 +198,7 @@ public final class GroupMetadata {
         StoredMetadata stored = encoded.length() == 0 ? null : StoredMetadata.decode(encoded);
         cursors.clear();
         lastNodeId = stored == null ? 0 : stored.lastNodeId();
+        exactFrom = stored == null ? 0 : stored.exactFrom();
         if (stored == null || stored.cursors().isEmpty()) {
             skipped.restore(slot + 1, List.of());
         } else {

@@ -236,13 +236,14 @@ public final class FeatureLevelUpgrade implements Deadlines.Task {
     }
 
     /**
-     * Returns the levels to propose, given the levels that all members support. Every group gets {@link
-     * FeatureLevels#STANDARD}, and each {@link Feature} that it uses once that feature's conditions hold.
+     * Returns the levels to propose, given the levels that all members support. Every group gets the levels from
+     * {@link FeatureLevels#LOCKS} to {@link FeatureLevels#STANDARD}, and each {@link Feature} that it uses once that
+     * feature's conditions hold.
      */
     private FeatureLevels wanted(FeatureLevels common, FeatureLevels known) {
         FeatureLevels wanted = common.asRaised();
-        if (common.covers(FeatureLevels.STANDARD)) {
-            wanted = wanted.raisedTo(FeatureLevels.STANDARD);
+        if (common.covers(FeatureLevels.LOCKS)) {
+            wanted = wanted.raisedTo(common.common(FeatureLevels.STANDARD));
         }
         boolean hasOwnVersion = common.version() >= identity.levels().version();
         for (Feature feature : features) {
@@ -268,8 +269,8 @@ public final class FeatureLevelUpgrade implements Deadlines.Task {
      * it until it is upgraded.
      *
      * <ol>
-     *   <li>It supports {@link FeatureLevels#STANDARD} if it last announced that level, and normally nothing else, so
-     *       that its application can be rolled back. On hosts, it also supports what {@link #trust} describes.
+     *   <li>It supports the level that it last announced, up to {@link FeatureLevels#STANDARD}, and normally nothing
+     *       else, so that its application can be rolled back. On hosts, it also supports what {@link #trust} describes.
      *   <li>If the group is new, or lacks a feature that it needs, the member supports what it last announced.
      *   <li>If the group is new and this node has never met the member, the member runs the same library as this node.
      *       It also runs the same version of the application, unless the hosts' catalog records that version. If

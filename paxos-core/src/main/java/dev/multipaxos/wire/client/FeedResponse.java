@@ -44,8 +44,12 @@ public record FeedResponse(
         }
     }
 
-    /** An encoded command and its position. */
-    public record Executed(long slot, int index, Bytes payload) {}
+    /**
+     * An encoded command and its position.
+     *
+     * @param isExact whether the members have decoded it with {@link dev.multipaxos.Codec#decodeExactly}
+     */
+    public record Executed(long slot, int index, Bytes payload, boolean isExact) {}
 
     public static FeedResponse failed(Outcome outcome, String problem) {
         return new FeedResponse(outcome, problem, List.of(), 0, 0, List.of());
@@ -65,6 +69,7 @@ public record FeedResponse(
         commands.forEach(command -> proto.addCommands(MetadataProto.FeedCommand.newBuilder()
                 .setSlot(command.slot())
                 .setIndex(command.index())
+                .setExact(command.isExact())
                 .setPayload(UnsafeByteOperations.unsafeWrap(
                         command.payload().array(),
                         command.payload().offset(),
@@ -92,7 +97,8 @@ public record FeedResponse(
                                 .map(command -> new Executed(
                                         command.getSlot(),
                                         command.getIndex(),
-                                        Bytes.wrap(command.getPayload().toByteArray())))
+                                        Bytes.wrap(command.getPayload().toByteArray()),
+                                        command.getExact()))
                                 .toList(),
                         proto.getNextSlot(),
                         proto.getNextIndex(),

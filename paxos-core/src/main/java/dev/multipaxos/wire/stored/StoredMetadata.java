@@ -15,8 +15,10 @@ import java.util.List;
  * @param cursors the positions of the consumers of the change feed
  * @param skippedFrom the first slot from which the list {@code skipped} is complete; 0 if no such list is kept
  * @param skipped the commands that are in the log but were not executed, in log order
+ * @param exactFrom the first slot whose commands were decoded exactly; 0 if there is none
  */
-public record StoredMetadata(int lastNodeId, List<StoredCursor> cursors, long skippedFrom, List<Skipped> skipped) {
+public record StoredMetadata(
+        int lastNodeId, List<StoredCursor> cursors, long skippedFrom, List<Skipped> skipped, long exactFrom) {
     private static final Parser<MetadataProto.GroupMetadata> PARSER =
             HeaderFields.parser(MetadataProto.GroupMetadata.parser());
 
@@ -26,7 +28,8 @@ public record StoredMetadata(int lastNodeId, List<StoredCursor> cursors, long sk
     public Bytes encode() {
         MetadataProto.GroupMetadata.Builder proto = MetadataProto.GroupMetadata.newBuilder()
                 .setLastNodeId(lastNodeId)
-                .setSkippedFrom(skippedFrom);
+                .setSkippedFrom(skippedFrom)
+                .setExactFrom(exactFrom);
         cursors.forEach(cursor -> proto.addCursors(cursor.toProto()));
         skipped.forEach(range -> proto.addSkipped(MetadataProto.Skipped.newBuilder()
                 .setSlot(range.slot())
@@ -44,7 +47,8 @@ public record StoredMetadata(int lastNodeId, List<StoredCursor> cursors, long sk
                     proto.getSkippedFrom(),
                     proto.getSkippedList().stream()
                             .map(range -> new Skipped(range.getSlot(), range.getFirst(), range.getLast()))
-                            .toList());
+                            .toList(),
+                    proto.getExactFrom());
         } catch (InvalidProtocolBufferException e) {
             throw HeaderFields.invalid("metadata of a group", e);
         }

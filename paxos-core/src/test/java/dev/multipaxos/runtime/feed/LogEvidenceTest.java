@@ -89,7 +89,8 @@ class LogEvidenceTest {
     @Test
     void requests_and_pages_are_told_apart_from_those_of_earlier_versions() throws WireException {
         LogRequest request = new LogRequest(SLOT, SLOT + 9, 1_000);
-        FeedResponse earlier = FeedResponse.page(List.of(new FeedResponse.Executed(SLOT, 0, Bytes.utf8("a"))), 101, 0);
+        FeedResponse earlier =
+                FeedResponse.page(List.of(new FeedResponse.Executed(SLOT, 0, Bytes.utf8("a"), false)), 101, 0);
 
         assertThat(LogRequest.decode(request.encode())).isEqualTo(request);
         assertThat(FeedRequest.decode(request.encode())).isEqualTo(new FeedRequest(null, SLOT, 0, 0));

@@ -109,7 +109,7 @@ class FeatureLevelUpgradeTest {
     }
 
     @Test
-    void level_13_is_raised_once_all_members_support_it_and_enables_neither_timers_nor_order() {
+    void level_14_is_raised_once_all_members_support_it_and_enables_neither_timers_nor_order() {
         FeatureLevels own = new FeatureLevels(FeatureLevels.KNOWN, 0, 0, 0);
         FeatureLevelUpgrade upgrade = featureLevelUpgrade(own);
         connectPeer(2, 1, own);
@@ -118,17 +118,31 @@ class FeatureLevelUpgradeTest {
         assertThat(next(upgrade)).as("node 3 supports only level 12").isEqualTo(FeatureLevels.NONE);
         connectPeer(3, 2, own);
 
-        assertThat(next(upgrade)).isEqualTo(new FeatureLevels(13, 0, 0, 0, 1));
+        assertThat(next(upgrade)).isEqualTo(new FeatureLevels(14, 0, 0, 0, 1));
     }
 
     @Test
-    void an_offline_member_that_announced_level_13_holds_back_only_the_version_and_the_limits() {
+    void a_member_of_level_13_keeps_the_cluster_at_that_level_until_it_is_upgraded() {
+        FeatureLevels own = new FeatureLevels(FeatureLevels.KNOWN, 0, 0, 0);
+        FeatureLevelUpgrade upgrade = featureLevelUpgrade(own);
+        connectPeer(2, 1, own);
+        connectPeer(3, 1, new FeatureLevels(13, 0, 0, 0));
+        assertThat(next(upgrade)).isEqualTo(new FeatureLevels(13, 0, 0, 0, 1));
+        connected.remove(3);
+        assertThat(next(upgrade)).as("node 3 is offline").isEqualTo(FeatureLevels.NONE);
+        connectPeer(3, 2, own);
+
+        assertThat(next(upgrade)).isEqualTo(new FeatureLevels(14, 0, 0, 0, 1));
+    }
+
+    @Test
+    void an_offline_member_that_announced_level_14_holds_back_only_the_version_and_the_limits() {
         FeatureLevels own = new FeatureLevels(FeatureLevels.KNOWN, 2, 16 << 20, 64 << 20);
         connectPeer(2, 1, own);
         connectPeer(3, 1, own);
         connected.remove(3);
 
-        assertThat(next(featureLevelUpgrade(own))).isEqualTo(new FeatureLevels(13, 0, 0, 0, 1));
+        assertThat(next(featureLevelUpgrade(own))).isEqualTo(new FeatureLevels(14, 0, 0, 0, 1));
     }
 
     @ParameterizedTest
@@ -144,7 +158,7 @@ class FeatureLevelUpgradeTest {
         backend.addAppender(lines);
         backend.setLevel(Level.INFO);
         try {
-            assertThat(next(featureLevelUpgrade(own))).isEqualTo(new FeatureLevels(13, 0, 0, 0, 1));
+            assertThat(next(featureLevelUpgrade(own))).isEqualTo(new FeatureLevels(14, 0, 0, 0, 1));
         } finally {
             backend.setLevel(null);
             backend.detachAppender(lines);
@@ -199,10 +213,10 @@ class FeatureLevelUpgradeTest {
         connectPeer(3, 2, new FeatureLevels(FeatureLevels.KNOWN, 2, 0, 0));
         assertThat(next(featureLevelUpgrade))
                 .as("the application on node 3 may not support timers")
-                .isEqualTo(new FeatureLevels(13, 2, 0, 0, 1));
+                .isEqualTo(new FeatureLevels(14, 2, 0, 0, 1));
         connectPeer(3, 3, own);
-        assertThat(next(idle)).as("this leader does not use timers").isEqualTo(new FeatureLevels(13, 3, 0, 0, 1));
-        assertThat(next(featureLevelUpgrade)).isEqualTo(new FeatureLevels(13, 3, 0, 0, FeatureLevels.EVENTS.level()));
+        assertThat(next(idle)).as("this leader does not use timers").isEqualTo(new FeatureLevels(14, 3, 0, 0, 1));
+        assertThat(next(featureLevelUpgrade)).isEqualTo(new FeatureLevels(14, 3, 0, 0, FeatureLevels.EVENTS.level()));
         assertThat(next(featureLevelUpgrade)).as("already proposed").isEqualTo(FeatureLevels.NONE);
     }
 

@@ -158,12 +158,12 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
                 encoded.length() <= max,
                 () -> "codec: " + command + " is encoded to " + encoded.length() + " bytes, but commandBytesMax() is "
                         + max);
-        checkDecodes(commands, commands::encodeExactly, command, encoded);
+        checkDecodes(commands::decodeExactly, commands::encodeExactly, command, encoded);
         return encoded;
     }
 
     C command(Bytes encoded) {
-        return decoded(commands, encoded);
+        return decoded(commands::decodeExactly, encoded);
     }
 
     /** {@return whether the codec lets a command into the log at a cluster version} Any exception refuses it. */
@@ -181,27 +181,27 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
     }
 
     R decodeResult(Bytes encoded) {
-        return decoded(results, encoded);
+        return decoded(results::decode, encoded);
     }
 
     /** Checks that a result can be decoded. */
     void checkDecodes(R result, Bytes encoded) {
-        checkDecodes(results, results::encode, result, encoded);
+        checkDecodes(results::decode, results::encode, result, encoded);
     }
 
     private <T extends @Nullable Object> Bytes encoded(Function<T, Bytes> encoder, T value) {
         return guard(() -> "codec: encoding " + value, () -> encoder.apply(value));
     }
 
-    private <T extends @Nullable Object> T decoded(Codec<T> codec, Bytes encoded) {
-        return guard(() -> "codec: decoding " + encoded, () -> codec.decode(encoded));
+    private <T extends @Nullable Object> T decoded(Function<Bytes, T> decoder, Bytes encoded) {
+        return guard(() -> "codec: decoding " + encoded, () -> decoder.apply(encoded));
     }
 
     private <T extends @Nullable Object> void checkDecodes(
-            Codec<T> codec, Function<T, Bytes> encoder, T value, Bytes encoded) {
+            Function<Bytes, T> decoder, Function<T, Bytes> encoder, T value, Bytes encoded) {
         T decoded = guard(
                 () -> "codec: " + value + " is encoded to " + encoded + ", but decoding these bytes",
-                () -> codec.decode(encoded));
+                () -> decoder.apply(encoded));
         Bytes again = encoded(encoder, decoded);
         check(
                 again.equals(encoded),

@@ -114,7 +114,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
 
     /** {@return the feature level of the library in a version of the application} */
     int libraryLevel(int version) {
-        return startsWithEarlierLibrary && version == 0 ? FeatureLevels.STANDARD.level() - 1 : FeatureLevels.KNOWN;
+        return startsWithEarlierLibrary && version == 0 ? FeatureLevels.LOCKS.level() - 1 : FeatureLevels.KNOWN;
     }
 
     @Override
