@@ -67,6 +67,33 @@
   <build>
     <plugins>
       <plugin>
+        <groupId>io.github.ascopes</groupId>
+        <artifactId>protobuf-maven-plugin</artifactId>
+        <configuration>
+          <protoc>${protoc.version}</protoc>
+        </configuration>
+        <executions>
+          <execution>
+            <id>test-messages</id>
+            <goals>
+              <goal>generate-test</goal>
+            </goals>
+          </execution>
+          <execution>
+            <id>lite-test-messages</id>
+            <goals>
+              <goal>generate-test</goal>
+            </goals>
+            <configuration>
+              <liteOnly>true</liteOnly>
+              <sourceDirectories>
+                <sourceDirectory>src/test/lite-proto</sourceDirectory>
+              </sourceDirectories>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <!-- The tests run on the class path, because this module does not require their dependencies. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
