@@ -22,6 +22,16 @@ record Difference(String path, String proposed, String decoded, String advice) {
                         + " initializer");
     }
 
+    /** Describes a map or set that has lost entries. */
+    static Difference ofMerged(String container, int proposedSize, int decodedSize) {
+        return new Difference(
+                "",
+                "a " + container + " of size " + proposedSize,
+                "one of size " + decodedSize,
+                "Keys and elements merge if they sort as equal or have the same JSON. Use a list, or normalize them,"
+                        + " as stripTrailingZeros does for a BigDecimal");
+    }
+
     Difference below(String step) {
         return new Difference(step + path, proposed, decoded, advice);
     }

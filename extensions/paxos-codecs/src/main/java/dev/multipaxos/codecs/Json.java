@@ -74,6 +74,11 @@ import tools.jackson.databind.json.JsonMapper;
  *       {@code BigDecimal}</td></tr>
  *   <tr><td>a {@code java.sql.Timestamp} with fractions of a millisecond, or in a field of type {@code Date}</td>
  *       <td>whole milliseconds, or a {@code Date}</td> <td>Use an {@code Instant}</td></tr>
+ *   <tr><td>a {@code java.sql.Date}, {@code java.sql.Time} or {@code Calendar} in a field of its own type, unless the
+ *       application has a deserializer for it</td> <td>a value that depends on the member's time zone or locale</td>
+ *       <td>Use a {@code LocalDate}, {@code LocalTime} or {@code ZonedDateTime}</td></tr>
+ *   <tr><td>map keys that differ but sort as equal, such as the decimals {@code 1.0} and {@code 1.00}</td> <td>one
+ *       entry</td> <td>Normalize the keys, or use a list</td></tr>
  *   <tr><td>a subtype of a sealed type in a field of type {@code Object}</td> <td>a map that does not name the
  *       subtype</td> <td>Declare the sealed interface</td></tr>
  *   <tr><td>an {@code Iterator} or a {@code BitSet} in a field of type {@code Object}</td> <td>a value without its

@@ -100,8 +100,11 @@ final class JsonCodec<T> implements Codec<T> {
     private @Nullable String problem(T value, Bytes json) {
         String root = value.getClass().getSimpleName();
         try {
-            Difference difference = new ValueComparison(mapper, classFields).compare(value, read(reader, json));
+            Difference difference = new ValueComparison(mapper, classFields)
+                    .compare(value, read(checkingReader(Integer.MAX_VALUE), json));
             return difference == null ? null : root + difference;
+        } catch (LocalSettingsCheck.LocalValueException e) {
+            return e.getOriginalMessage();
         } catch (RuntimeException | StackOverflowError e) {
             String keys = MapKeyDiagnosis.ofDecoding(e, mapper, type, json);
             return keys != null ? keys : "the JSON of " + root + " cannot be decoded: " + e;
@@ -124,21 +127,30 @@ final class JsonCodec<T> implements Codec<T> {
 
     @Override
     public T decodeAtVersion(Bytes bytes, int version) {
-        ObjectReader restricted = readersByVersion.get(version);
-        if (restricted == null) {
-            restricted = mapper.rebuild()
-                    .addModule(new VersionModule(version))
-                    .build()
-                    .readerFor(type);
-            readersByVersion.put(version, restricted);
-        }
+        ObjectReader restricted = checkingReader(version);
         try {
             return read(restricted, bytes);
         } catch (VersionModule.TooNewException e) {
             throw new PaxosException.NotExecuted(e.getOriginalMessage());
+        } catch (LocalSettingsCheck.LocalValueException e) {
+            throw new IllegalArgumentException(e.getOriginalMessage(), e);
         } catch (RuntimeException e) {
             throw undecodable(e);
         }
+    }
+
+    /** {@return a reader that rejects what must not enter the log at a version} */
+    private ObjectReader checkingReader(int version) {
+        ObjectReader restricted = readersByVersion.get(version);
+        if (restricted == null) {
+            restricted = mapper.rebuild()
+                    .addModule(new VersionModule(version))
+                    .addModule(new SimpleModule("multipaxos-local").setDeserializerModifier(new LocalSettingsCheck()))
+                    .build()
+                    .readerFor(type);
+            readersByVersion.put(version, restricted);
+        }
+        return restricted;
     }
 
     private T read(ObjectReader with, Bytes json) {

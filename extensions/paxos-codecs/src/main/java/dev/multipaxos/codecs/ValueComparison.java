@@ -30,6 +30,7 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.SerializationFeature;
 
 /**
  * Compares a proposed value with its decoded copy, field by field. It does not rely on the application's {@code equals}
@@ -129,7 +130,10 @@ final class ValueComparison {
                     && !(proposed instanceof Map.Entry<?, ?>)) {
                 return Difference.of(proposed, plain);
             }
-            Object written = ALL_DIGITS.readValue(mapper.writeValueAsBytes(proposed));
+            // Sorting would merge the same keys as in the decoded copy.
+            Object written = ALL_DIGITS.readValue(mapper.writer()
+                    .without(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
+                    .writeValueAsBytes(proposed));
             difference =
                     proposed.getClass().isInstance(written) ? Difference.of(proposed, plain) : compare(written, plain);
         }
@@ -212,6 +216,8 @@ final class ValueComparison {
                     "a set or map",
                     "a hash table whose order differs between members",
                     "Declare the field as Set or Map, and do not copy it into a hash table");
+        } else if (proposed instanceof Set<?> one && decoded instanceof Set<?> other && other.size() < one.size()) {
+            return Difference.ofMerged("set", one.size(), other.size());
         } else if (proposed instanceof Map<?, ?> one && decoded instanceof Map<?, ?> other) {
             return compareMaps(one, other);
         } else if (proposed instanceof Collection<?> one
@@ -256,6 +262,9 @@ final class ValueComparison {
     }
 
     private @Nullable Difference compareMaps(Map<?, ?> proposed, Map<?, ?> decoded) {
+        if (decoded.size() < proposed.size()) {
+            return Difference.ofMerged("map", proposed.size(), decoded.size());
+        }
         return proposed.size() == decoded.size()
                 ? compareEntries(entries(proposed), entries(decoded), true)
                 : Difference.of(proposed, decoded);

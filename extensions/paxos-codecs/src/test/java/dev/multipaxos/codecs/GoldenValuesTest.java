@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.TimeZone;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
@@ -22,6 +24,13 @@ import org.junit.jupiter.api.condition.OS;
  */
 class GoldenValuesTest {
     private static final long STACK_BYTES = 64 << 20; // Some values have 1,000 levels.
+
+    /** The recorded lines of commands that may no longer enter the log, with today's lines. They decode as before. */
+    private static final Map<String, String> NEW_REFUSALS = Map.of(
+            "Date | stored 5 | decode Date(5)",
+            "Date | stored 5 | decode Date(5) | at version 1 INVALID",
+            "Time | encode \"13:04:05\" | exactly same | decode Time(65045000)",
+            "Time | encode \"13:04:05\" | exactly REFUSED | decode Time(65045000)");
 
     public static void main(String[] args) throws Exception {
         recordOnLargeStack().forEach(System.out::println);
@@ -50,7 +59,9 @@ class GoldenValuesTest {
     @Test
     @DisabledOnOs(value = OS.WINDOWS, disabledReason = "the values include paths")
     void valuesAreEncodedAndDecodedAsByTheRelease() throws Exception {
-        assertThat(recordOnLargeStack())
-                .containsExactlyElementsOf(Files.readAllLines(Path.of("src/test/resources/golden-values.txt")));
+        List<String> lines = new ArrayList<>(Files.readAllLines(Path.of("src/test/resources/golden-values.txt")));
+        // The line of java.sql.Date follows an equal line of java.util.Date.
+        NEW_REFUSALS.forEach((recorded, today) -> lines.set(lines.lastIndexOf(recorded), today));
+        assertThat(recordOnLargeStack()).containsExactlyElementsOf(lines);
     }
 }
