@@ -48,10 +48,10 @@ class JavaUpgradeIT {
 
             rollOut(cluster, onJava25);
             cluster.startClient("now", 1, today);
-            rollOut(cluster, today);
-
+            cluster.replace(1, today);
             cluster.snapshot(1); // A rollback must read the files that the new RocksDB and SQLite have written.
             cluster.replace(1, onJava25);
+            rollOut(cluster, today);
 
             cluster.stopClientsAndVerify();
             jdbc.assertTriggerCountedEachStep();

@@ -135,7 +135,7 @@ class OlderUpgradeIT extends UpgradeIT {
         cluster.stop(1);
         cluster.start(1, earlier(version));
         assertThat(cluster.member(1).awaitExit()).isNotZero();
-        assertThat(cluster.log(1)).contains("level 13: start it with the library of the other members");
+        assertThat(cluster.log(1)).contains("level 14: start it with the library of the other members");
         cluster.start(1, today(version));
         assertThat(cluster.member(1).ask("set up")).isEqualTo(ServiceMember.DONE);
         cluster.awaitOwnWrites();

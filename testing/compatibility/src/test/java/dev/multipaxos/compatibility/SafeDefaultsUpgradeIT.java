@@ -74,12 +74,11 @@ class SafeDefaultsUpgradeIT {
                 .isNotZero();
         assertThat(cluster.log(1)).contains("NettyTransport.insecure()");
 
+        upgradeAndRollBack(today(INSECURE), release(NONE));
         rollOut(today(INSECURE));
         cluster.startClient("now", 2, today(INSECURE));
         assertThat(operate(release(NONE), "operator", 1, "snapshot", "backup"))
                 .containsExactly("snapshot: done", "backup: done");
-
-        cluster.replace(1, release(NONE));
         cluster.stopClientsAndVerify();
     }
 
@@ -98,12 +97,12 @@ class SafeDefaultsUpgradeIT {
 
     @Test
     @Tag("extended")
-    void a_cluster_with_a_secret_returns_to_plaintext_and_rolls_back() throws IOException {
+    void a_cluster_with_a_secret_returns_to_plaintext() throws IOException {
         moveToSecret();
 
         rollOut(today(SECRET_WITH_PLAINTEXT));
         replaceClient("now", "again", release(NONE));
-        rollOut(release(NONE));
+        rollOut(today(INSECURE));
         cluster.stopClientsAndVerify();
     }
 
@@ -114,6 +113,7 @@ class SafeDefaultsUpgradeIT {
         Files.writeString(place.resolve("operator.token"), Tls.secret(secret).operatorToken("ann"));
         startRelease(NONE);
 
+        upgradeAndRollBack(today(SECRET_WITH_PLAINTEXT), release(NONE));
         rollOut(today(SECRET_WITH_PLAINTEXT));
         replaceClient("then", "now", today(TOKEN));
         rollOut(today(SECRET));
@@ -131,6 +131,7 @@ class SafeDefaultsUpgradeIT {
         startRelease(CERTIFICATE);
         assertThat(operate(release(CERTIFICATE), "billing", 1, "backup")).containsExactly("backup: done");
 
+        upgradeAndRollBack(today(CERTIFICATE_WITH_OPERATORS), release(CERTIFICATE));
         rollOut(today(CERTIFICATE_WITH_OPERATORS));
         cluster.startClient("now", 2, today(CERTIFICATE));
         for (Version tool : List.of(release(CERTIFICATE), today(CERTIFICATE))) {
@@ -143,7 +144,6 @@ class SafeDefaultsUpgradeIT {
                     .allSatisfy(outcome -> assertThat(outcome).contains("billing.client.orders", "may not"));
         }
 
-        cluster.replace(1, release(CERTIFICATE));
         cluster.stopClientsAndVerify();
         assertThat(operate(release(CERTIFICATE), "operator", 2, "removal")).containsExactly("removal: done");
     }
@@ -157,6 +157,12 @@ class SafeDefaultsUpgradeIT {
         for (int id = 1; id <= 3; id++) {
             cluster.awaitCaughtUp(id);
         }
+    }
+
+    /** A rollback is possible only while another member still runs the release. */
+    private void upgradeAndRollBack(Version today, Version release) {
+        cluster.replace(1, today);
+        cluster.replace(1, release);
     }
 
     private void rollOut(Version version) {

@@ -108,7 +108,7 @@ class UpgradeIT {
      * The test also covers three special cases. The addresses of two initial members use spellings of localhost that
      * the current version normalizes. The journal of one member is corrupted before its upgrade, and that member
      * recovers the lost data from its peers. Snapshots are sent in both directions between the versions. Once all
-     * members are upgraded, only a release with the same feature level can open their data.
+     * members are upgraded, the earlier version refuses to open their data.
      */
     @ParameterizedTest
     @MethodSource("versions")
@@ -130,24 +130,14 @@ class UpgradeIT {
         damage(2);
         cluster.replace(2, today(version));
         assertThat(cluster.log(2)).contains("is damaged");
-        if (!Version.allowsRollback(version)) {
-            cluster.replace(1, earlier(version)); // This works only while member 3 keeps the level down.
-            cluster.replace(1, today(version));
-        }
+        cluster.replace(1, earlier(version)); // This works only while member 3 keeps the level down.
+        cluster.replace(1, today(version));
         cluster.replace(3, today(version));
-        // If the earlier version has that level too, it is in force before member 3 is upgraded.
-        int reporter = Version.allowsRollback(version) ? 1 : 3;
-        await().atMost(TIMEOUT).until(() -> cluster.log(reporter).contains("feature level 13; a downgrade"));
-        if (Version.allowsRollback(version)) {
-            for (int id = 1; id <= 3; id++) {
-                cluster.replace(id, earlier(version));
-            }
-        } else {
-            cluster.stop(3);
-            cluster.start(3, earlier(version));
-            assertThat(cluster.member(3).awaitExit()).isNotZero();
-            cluster.start(3, today(version));
-        }
+        await().atMost(TIMEOUT).until(() -> cluster.log(3).contains("feature level 14; a downgrade"));
+        cluster.stop(3);
+        cluster.start(3, earlier(version));
+        assertThat(cluster.member(3).awaitExit()).isNotZero();
+        cluster.start(3, today(version));
 
         cluster.stopClientsAndVerify();
     }

@@ -102,11 +102,6 @@ record Version(String name, List<Path> classPath, Path jdk, List<String> options
         return !name.equals(TODAY) && hasIntegrations(name);
     }
 
-    /** {@return whether an earlier version supports the current feature level, so a cluster can roll back to it} */
-    static boolean allowsRollback(String name) throws IOException {
-        return earlier().indexOf(name) >= earlier().indexOf("21ce35a57");
-    }
-
     /** {@return whether an earlier version understands the mark of a segment that was moved while it was written} */
     static boolean knowsAbandonedSegments(String name) throws IOException {
         return earlier().indexOf(name) >= earlier().indexOf("805ee1679");
