@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The codec that {@link Protobuf} creates. Thread-safe.
  *
- * <p>The behaviour of {@link #encode} and {@link #decode} is part of the stored format: old commands must decode as they
- * always did, and members compare the bytes of their results (decision 0076).
+ * <p>The behaviour of {@link #encode} and {@link #decode} is part of the stored format: old commands must decode as
+ * they always did, and members compare the bytes of their results (decision 0076).
  */
 final class ProtobufCodec<M extends MessageLite> implements Codec<M> {
     /** The encoding of a null result. No message starts with a zero byte, because field numbers start at 1. */

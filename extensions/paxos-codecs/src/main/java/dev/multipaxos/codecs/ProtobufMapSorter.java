@@ -4,7 +4,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.codecs.ProtobufSchema.Field;
-import dev.multipaxos.codecs.ProtobufSchema.Type;
+import dev.multipaxos.codecs.ProtobufSchema.MessageType;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -27,7 +27,7 @@ final class ProtobufMapSorter {
     private ProtobufMapSorter() {}
 
     /** Sorts the maps among a message's own fields in place. The last of two entries with one key stays the last. */
-    static void sort(Type type, Bytes message) throws IOException {
+    static void sort(MessageType type, Bytes message) throws IOException {
         CodedInputStream in = CodedInputStream.newInstance(message.array(), message.offset(), message.length());
         List<Entry> entries = new ArrayList<>(); // adjacent entries of one map
         int start = 0;
@@ -47,7 +47,7 @@ final class ProtobufMapSorter {
         reorder(entries, message);
     }
 
-    private static Entry readEntry(CodedInputStream in, Type entry, int start) throws IOException {
+    private static Entry readEntry(CodedInputStream in, MessageType entry, int start) throws IOException {
         Field key = Objects.requireNonNull(entry.field(KEY_NUMBER));
         int outer = in.pushLimit(in.readRawVarint32());
         long number = 0;

@@ -12,7 +12,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.codecs.ProtobufSchema.Constant;
 import dev.multipaxos.codecs.ProtobufSchema.Constants;
 import dev.multipaxos.codecs.ProtobufSchema.Field;
-import dev.multipaxos.codecs.ProtobufSchema.Type;
+import dev.multipaxos.codecs.ProtobufSchema.MessageType;
 import java.io.IOException;
 import java.util.regex.Pattern;
 
@@ -68,7 +68,7 @@ final class ProtobufScan {
     }
 
     /** Reads fields up to the current limit, or up to the end of a group. */
-    private void scanMessage(Type type, int depth) throws IOException {
+    private void scanMessage(MessageType type, int depth) throws IOException {
         if (depth > DEPTH_MAX) {
             throw new IOException("it has more than " + DEPTH_MAX + " levels of nesting");
         } else if (type.since > version) {
@@ -94,7 +94,7 @@ final class ProtobufScan {
         }
     }
 
-    private void skipUnknown(Type type, int tag) throws IOException {
+    private void skipUnknown(MessageType type, int tag) throws IOException {
         int number = WireFormat.getTagFieldNumber(tag);
         if (schema.acceptsUnknown || type.descriptor.isReservedNumber(number)) {
             in.skipField(tag);
@@ -112,7 +112,7 @@ final class ProtobufScan {
         }
         int wireType = WireFormat.getTagWireType(tag);
         boolean isPacked = field.isPackable() && wireType == WIRETYPE_LENGTH_DELIMITED;
-        Type message = field.message();
+        MessageType message = field.message();
         Constants constants = field.constants();
         if (wireType != field.wireType() && !isPacked) { // The parser takes such a field for an unknown one.
             if (!schema.acceptsUnknown) {
@@ -168,7 +168,7 @@ final class ProtobufScan {
             }
         }
         String name = url.substring(url.lastIndexOf('/') + 1);
-        Type type = schema.type(name);
+        MessageType type = schema.type(name);
         if (type != null) {
             ProtobufScan inner = new ProtobufScan(schema, value, version, sorts);
             inner.scanMessage(type, depth + 1);

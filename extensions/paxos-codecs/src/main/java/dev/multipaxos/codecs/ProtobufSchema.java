@@ -28,14 +28,14 @@ final class ProtobufSchema {
     private static final String ANY = "google.protobuf.Any";
 
     /** A message type. */
-    static final class Type {
+    static final class MessageType {
         final Descriptor descriptor;
         final int since;
         final boolean isAny;
         private final int[] numbers; // ascending
         private final Field[] fields; // in the order of the numbers
 
-        private Type(Descriptor descriptor, int since) {
+        private MessageType(Descriptor descriptor, int since) {
             this.descriptor = descriptor;
             this.since = since;
             this.isAny = descriptor.getFullName().equals(ANY);
@@ -69,7 +69,7 @@ final class ProtobufSchema {
             int wireType,
             boolean isPackable,
             boolean isMap,
-            @Nullable Type message,
+            @Nullable MessageType message,
             @Nullable Constants constants) {}
 
     /**
@@ -87,9 +87,9 @@ final class ProtobufSchema {
 
     record Constant(String name, int number, int since) {}
 
-    final Type root;
+    final MessageType root;
     final boolean acceptsUnknown;
-    private final Map<String, Type> types = new HashMap<>();
+    private final Map<String, MessageType> types = new HashMap<>();
     private final Set<FileDescriptor> files = new HashSet<>();
     private final Map<String, Integer> versions;
     private final Set<String> usedNames = new HashSet<>(); // the keys of versions that the schema has
@@ -124,7 +124,7 @@ final class ProtobufSchema {
 
     /** {@return the type with a full name; null if the codec does not know it} */
     @Nullable
-    Type type(String name) {
+    MessageType type(String name) {
         return types.get(name);
     }
 
@@ -135,12 +135,12 @@ final class ProtobufSchema {
         }
     }
 
-    private Type add(Descriptor message) {
-        Type known = types.get(message.getFullName());
+    private MessageType add(Descriptor message) {
+        MessageType known = types.get(message.getFullName());
         if (known != null) {
             return known;
         }
-        Type type = new Type(message, since(message.getFullName()));
+        MessageType type = new MessageType(message, since(message.getFullName()));
         types.put(message.getFullName(), type); // A field may lead back to this type.
         for (FieldDescriptor field : message.getFields()) {
             FieldDescriptor.JavaType kind = field.getJavaType();

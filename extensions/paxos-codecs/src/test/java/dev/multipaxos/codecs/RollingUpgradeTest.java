@@ -3,6 +3,8 @@ package dev.multipaxos.codecs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.Duration;
+import com.google.protobuf.Int64Value;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
@@ -100,8 +102,12 @@ class RollingUpgradeTest {
 
     /** Runs the usual seeds, and then more until the condition holds. A violation ends the search. */
     private static void upgradeTo(Workload<?, ?> second, BooleanSupplier isDone) {
+        upgrade(FIRST, second, isDone);
+    }
+
+    private static void upgrade(Workload<?, ?> first, Workload<?, ?> second, BooleanSupplier isDone) {
         for (long seed = 1; seed <= SEEDS || (!isDone.getAsBoolean() && seed <= SEEDS_MAX); seed++) {
-            new Simulation(seed, SimulationConfig.DEFAULT, Workload.rollingUpgrade(FIRST, 1, second, 2)).run(5_000);
+            new Simulation(seed, SimulationConfig.DEFAULT, Workload.rollingUpgrade(first, 1, second, 2)).run(5_000);
         }
     }
 
@@ -137,6 +143,22 @@ class RollingUpgradeTest {
         assertThatThrownBy(() -> upgradeTo(impatient, () -> false))
                 .isInstanceOf(Violation.class)
                 .hasMessageContaining("determinism");
+    }
+
+    /** Two well-known types stand for the releases of a message. The second adds field 2, and never reads it. */
+    @Test
+    void aNewProtobufFieldPassesTheSimulationOnlyWithItsVersion() {
+        Release<Int64Value> first =
+                new Release<>(Protobuf.codec(Int64Value.parser()), random -> Int64Value.of(1), (at, add) -> 1);
+        Function<SplittableRandom, Duration> generator = random ->
+                Duration.newBuilder().setSeconds(1).setNanos(random.nextInt(2)).build();
+        Codec<Duration> declared = Protobuf.codec(Duration.parser(), options -> options.since(2, "Duration.nanos"));
+        upgrade(first, new Release<>(declared, generator, (at, add) -> 1), () -> true);
+
+        Release<Duration> undeclared = new Release<>(Protobuf.codec(Duration.parser()), generator, (at, add) -> 1);
+        assertThatThrownBy(() -> upgrade(first, undeclared, () -> false))
+                .isInstanceOf(Violation.class)
+                .hasMessageContainingAll("a field with the number 2", "in the earlier release, version 1");
     }
 
     @Test

@@ -27,7 +27,7 @@ public final class LintCompiler extends JavacCompiler {
             "-XDaddTypeAnnotationsToSymbol=true",
             "--should-stop=ifError=FLOW",
             "-XepDisableWarningsInGeneratedCode",
-            "-XepExcludedPaths:.*/generated-sources/.*",
+            "-XepExcludedPaths:.*/generated-(test-)?sources/.*",
             "-Xep:JavaLangClash:OFF",
             // These three find no fault, and only suggest newer syntax.
             "-Xep:IfChainToSwitch:OFF",
