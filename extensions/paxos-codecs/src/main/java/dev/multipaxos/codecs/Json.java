@@ -167,8 +167,9 @@ public final class Json {
     private static <T> Codec<T> create(
             Type type, Consumer<JsonMapper.Builder> customizer, Consumer<StreamReadConstraints.Builder> limits) {
         JacksonVersions.check();
-        JsonMapper mapper = StoredFormat.mapper(customizer, limits);
+        StoredFormat.Mapping mapping = StoredFormat.mapping(customizer, limits);
+        JsonMapper mapper = mapping.mapper();
         new Jackson2Check(mapper).checkReachable(mapper.constructType(type));
-        return new JsonCodec<>(type, mapper);
+        return new JsonCodec<>(type, mapper, mapping.commandLocale());
     }
 }

@@ -4,6 +4,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import java.lang.reflect.Type;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,18 +27,28 @@ final class JsonCodec<T> implements Codec<T> {
     private final JavaType type;
     private final ObjectMapper mapper;
     private final ObjectReader reader;
+    private final Locale commandLocale;
+    private final ObjectReader commandReader;
     private final ObjectWriter writer;
     private final ClassFields classFields;
     private final Map<Integer, ObjectReader> readersByVersion = new ConcurrentHashMap<>();
     private volatile @Nullable ObjectWriter commandWriter; // A codec for results never creates this writer.
 
-    JsonCodec(Type type, ObjectMapper mapper) {
+    JsonCodec(Type type, ObjectMapper mapper, Locale commandLocale) {
         this.name = type.getTypeName();
         this.type = mapper.constructType(type);
         this.mapper = mapper;
         this.reader = mapper.readerFor(this.type);
+        this.commandLocale = commandLocale;
+        this.commandReader = hasCommandLocale()
+                ? reader
+                : mapper.rebuild().defaultLocale(commandLocale).build().readerFor(this.type);
         this.writer = mapper.writerFor(this.type);
         this.classFields = new ClassFields(mapper);
+    }
+
+    private boolean hasCommandLocale() {
+        return mapper.deserializationConfig().getLocale().equals(commandLocale);
     }
 
     @Override
@@ -71,9 +82,26 @@ final class JsonCodec<T> implements Codec<T> {
                     + " has a part that can be read only once, such as an Iterator. Put its elements into a list";
         }
         if (problem != null) {
-            throw new PaxosException.NotExecuted(problem);
+            throw new PaxosException.NotExecuted(
+                    dependsOnLocale(value, json)
+                            ? value.getClass().getSimpleName() + " is encoded with this JVM's default locale, which"
+                                    + " other members may not have. Name the locale in its @JsonFormat"
+                            : problem);
         }
         return json;
+    }
+
+    /** {@return whether the JSON represents the value with the default locale, but not with that of commands} */
+    private boolean dependsOnLocale(T value, Bytes json) {
+        return !hasCommandLocale() && represents(value, json, reader) && !represents(value, json, commandReader);
+    }
+
+    private boolean represents(T value, Bytes json, ObjectReader with) {
+        try {
+            return new ValueComparison(mapper, classFields).compare(value, read(with, json)) == null;
+        } catch (RuntimeException | StackOverflowError e) {
+            return false; // The caller reports the problem that the first comparison has found.
+        }
     }
 
     /** {@return the JSON; null if it cannot be written, in which case {@link #encode} reports any error} */
@@ -126,6 +154,15 @@ final class JsonCodec<T> implements Codec<T> {
     }
 
     @Override
+    public T decodeExactly(Bytes bytes) {
+        try {
+            return read(commandReader, bytes);
+        } catch (RuntimeException e) {
+            throw undecodable(e);
+        }
+    }
+
+    @Override
     public T decodeAtVersion(Bytes bytes, int version) {
         ObjectReader restricted = checkingReader(version);
         try {
@@ -144,6 +181,7 @@ final class JsonCodec<T> implements Codec<T> {
         ObjectReader restricted = readersByVersion.get(version);
         if (restricted == null) {
             restricted = mapper.rebuild()
+                    .defaultLocale(commandLocale)
                     .addModule(new VersionModule(version))
                     .addModule(new SimpleModule("multipaxos-local").setDeserializerModifier(new LocalSettingsCheck()))
                     .build()

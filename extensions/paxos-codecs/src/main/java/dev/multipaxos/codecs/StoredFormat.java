@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.multipaxos.bytes.Bytes;
 import java.util.LinkedHashSet;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
@@ -48,7 +49,16 @@ final class StoredFormat {
 
     private StoredFormat() {}
 
-    static JsonMapper mapper(Consumer<JsonMapper.Builder> customizer, Consumer<StreamReadConstraints.Builder> limits) {
+    /**
+     * The format of one codec.
+     *
+     * @param mapper uses the JVM's default locale unless the application has chosen one, as stored commands require
+     * @param commandLocale the locale with which every member decodes new commands
+     */
+    record Mapping(JsonMapper mapper, Locale commandLocale) {}
+
+    @SuppressWarnings("ReferenceEquality") // The customizer may choose an equal locale.
+    static Mapping mapping(Consumer<JsonMapper.Builder> customizer, Consumer<StreamReadConstraints.Builder> limits) {
         JsonMapper.Builder builder = withDefaultsOfJackson2(limits)
                 .annotationIntrospector(new FormatIntrospector())
                 .addMixIn(Bytes.class, BytesMixIn.class)
@@ -72,12 +82,16 @@ final class StoredFormat {
                         DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
                 .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                 .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT);
-        customizer.accept(builder);
+        Locale local = builder.baseSettings().getLocale();
+        Locale unchosen = (Locale) Locale.US.clone();
+        customizer.accept(builder.defaultLocale(unchosen));
+        Locale commandLocale = builder.baseSettings().getLocale();
+        builder.defaultLocale(commandLocale == unchosen ? local : commandLocale);
         AtomicReference<JsonMapper> built = new AtomicReference<>();
         builder.addModule(new FinalModule(() -> Objects.requireNonNull(built.get())));
         JsonMapper mapper = builder.build();
         built.set(mapper);
-        return mapper;
+        return new Mapping(mapper, commandLocale);
     }
 
     /** {@return a mapper without the codec's and the application's settings, and without limits} */

@@ -17,6 +17,7 @@ import java.time.LocalTime;
 import java.util.Calendar;
 import java.util.GregorianCalendar;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -124,6 +125,48 @@ class MachineDependentValuesTest {
                     .isThrownBy(() -> codec.decodeAtVersion(json, 0))
                     .withMessageContaining("java.sql.");
         });
+    }
+
+    record Named(@JsonFormat(pattern = "d MMMM yyyy") LocalDate day) {}
+
+    record German(
+            @JsonFormat(pattern = "d MMMM yyyy", locale = "de")
+            LocalDate day) {}
+
+    record Numbered(@JsonFormat(pattern = "yyyy-MM-dd") java.util.Date day) {}
+
+    /** {@return the codec of a JVM with this default locale} */
+    private static <T> Codec<T> inLocale(String tag, Class<T> type) {
+        StoredFormat.Mapping mapping = StoredFormat.mapping(mapper -> {}, limits -> {});
+        return new JsonCodec<>(
+                type,
+                mapping.mapper()
+                        .rebuild()
+                        .defaultLocale(Locale.forLanguageTag(tag))
+                        .build(),
+                mapping.commandLocale());
+    }
+
+    @Test
+    void aPatternDecodesToTheSameDateInEveryLocale() {
+        Numbered command = new Numbered(new java.util.Date(0));
+        Bytes json = inLocale("de-DE", Numbered.class).encodeExactly(command);
+        Codec<Numbered> buddhist = inLocale("th-TH", Numbered.class);
+
+        assertThat(buddhist.decodeExactly(json)).isEqualTo(command);
+        assertThat(buddhist.decode(json)).as("in an old slot").isNotEqualTo(command);
+    }
+
+    @Test
+    void aCommandThatNeedsTheDefaultLocaleIsRefusedUntilItNamesThatLocale() {
+        LocalDate day = LocalDate.of(2024, 3, 1);
+        assertThatThrownBy(() -> inLocale("de-DE", Named.class).encodeExactly(new Named(day)))
+                .isInstanceOf(PaxosException.NotExecuted.class)
+                .hasMessageContaining("Name the locale in its @JsonFormat");
+
+        assertAccepted(inLocale("en-GB", Named.class), new Named(day));
+        assertAccepted(inLocale("fr-FR", German.class), new German(day));
+        assertAccepted(Json.codec(Named.class, mapper -> mapper.defaultLocale(Locale.GERMANY)), new Named(day));
     }
 
     @Test

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Replays logs of preview 6 with releases of an application that differ only in a proxy, a wrapper or a callback. */
 @Tag("extended")
@@ -65,16 +66,16 @@ class LayeredUpgradeTest {
         }
     }
 
-    @Test
-    void a_cluster_that_has_added_a_proxy_gets_its_sessions_back_or_keeps_its_state_with_a_callback() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_cluster_that_has_added_a_proxy_gets_its_sessions_back_or_keeps_its_state_with_a_callback(
+            boolean addsCallback) throws Exception {
         String acknowledged = runPreview(false, "plain");
         String altered = runPreview(false, "subclass/plain");
         assertThat(altered).startsWith("0;");
 
-        assertThat(LayeredMember.run(directory, address, false, "subclass/callback"))
-                .startsWith(altered);
-        assertThat(LayeredMember.run(directory, address, false, "subclass/plain"))
-                .startsWith(acknowledged);
+        assertThat(LayeredMember.run(directory, address, false, addsCallback ? "subclass/callback" : "subclass/plain"))
+                .startsWith(addsCallback ? altered : acknowledged);
     }
 
     @Test

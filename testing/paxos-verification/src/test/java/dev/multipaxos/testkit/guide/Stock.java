@@ -70,7 +70,7 @@ class Stock implements StateMachine<Stock.Command, Long> {
 
         @Override
         public Command decodeAtVersion(Bytes bytes, int version) {
-            Command command = decode(bytes);
+            Command command = decodeExactly(bytes);
             if (command instanceof Move && version < 2) {
                 throw new PaxosException.NotExecuted("Move needs version 2 of the application");
             }
