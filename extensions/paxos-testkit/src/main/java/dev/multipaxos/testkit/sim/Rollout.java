@@ -11,8 +11,8 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
 /**
- * Restarts the nodes or hosts one at a time with the later of {@link TwoReleases}, and decides which release each node and each
- * call uses. The schedule does not depend on the length of the run, so a shortened run repeats it.
+ * Restarts the nodes or hosts one at a time with the later of {@link TwoReleases}, and decides which release each
+ * node and each call uses. The schedule does not depend on the length of the run, so a shortened run repeats it.
  */
 final class Rollout {
     // The average length of a rollout is half of a default run. On hosts, the unit is the millisecond.
