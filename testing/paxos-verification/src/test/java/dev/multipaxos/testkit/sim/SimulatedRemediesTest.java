@@ -17,6 +17,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.Timing;
 import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.operator.Restoration;
+import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.HostCalls;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.storage.disk.DiskFile;
@@ -49,7 +50,7 @@ class SimulatedRemediesTest {
         AutomaticProcess first = all.get(0);
         AutomaticProcess second = all.get(1);
         String advice = kind == Kind.HOSTS ? "move(1, 1)" : "members().replace(1, ";
-        assertThat(diverge(cluster, first, second)).contains(advice);
+        assertThat(diverge(kind, cluster, first, second)).contains(advice);
         first = cluster.restart(first, first.config);
         assertThat(awaitFailure(cluster, first)).contains(advice, "once with forgetRefusal(true)");
 
@@ -521,12 +522,21 @@ class SimulatedRemediesTest {
     }
 
     /** Changes the state of a replica after it has agreed with the others, and returns its error message. */
-    private static String diverge(AutomaticCluster cluster, AutomaticProcess victim, AutomaticProcess caller) {
+    private static String diverge(
+            Kind kind, AutomaticCluster cluster, AutomaticProcess victim, AutomaticProcess caller) {
         for (int i = 0; i < 30; i++) {
             work(cluster, caller);
         }
         Counter counter = requireNonNull(victim.counter());
         counter.sum = 1_000_000;
+        // Without a snapshot of the changed state, a replay would contradict the victim's responses.
+        GroupRuntime<?, ?> member = kind == Kind.HOSTS
+                ? requireNonNull(requireNonNull(
+                                        victim.host().calls().find(AutomaticProcess.COUNTERS, AutomaticProcess.GROUP))
+                                .running())
+                        .node()
+                : victim.node().group();
+        cluster.await(member.snapshot());
         for (int i = 0; i < 60 && victim.replicaFailure() == null; i++) {
             work(cluster, caller);
         }
