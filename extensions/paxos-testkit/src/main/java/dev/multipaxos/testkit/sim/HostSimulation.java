@@ -96,7 +96,7 @@ final class HostSimulation implements SimulationRun {
 
     private void recover(@Nullable Assurances frozen) {
         Rollout rollout = world.rollout();
-        if (rollout != null) {
+        if (rollout != null && rollout.hasBegun()) {
             // A new group that uses events waits for the end of a deployment (decision 91). The upgraded hosts restart
             // too, so that they forget the release that an absent host last announced.
             rollout.finish();

@@ -66,6 +66,10 @@ final class Rollout {
         });
     }
 
+    boolean hasBegun() {
+        return waiting.size() < nodes || !upgraded.isEmpty();
+    }
+
     /** Installs the later release for all further starts. */
     void finish() {
         waiting.clear();
