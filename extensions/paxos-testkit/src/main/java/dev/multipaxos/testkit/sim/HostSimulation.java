@@ -98,7 +98,7 @@ final class HostSimulation implements SimulationRun {
         Rollout rollout = world.rollout();
         if (rollout != null && rollout.hasBegun()) {
             // A new group that uses events waits for the end of a deployment (decision 91). The upgraded hosts restart
-            // too, so that they forget the release that an absent host last announced.
+            // too, so that every host learns the release of each other one.
             rollout.finish();
             world.up().forEach(SimulatedHost::kill);
         }

@@ -82,9 +82,9 @@ public final class Simulation {
             throw new IllegalArgumentException(
                     "a rolling upgrade must be the only workload: test each type separately");
         }
-        SimulationConfig allowed = isUpgrade && !config.hasHosts() ? TwoReleases.restrict(config) : config;
+        SimulationConfig allowed = isUpgrade ? TwoReleases.restrict(config) : config;
         this.run = config.hasHosts()
-                ? new HostSimulation(seed, config, List.copyOf(workloads))
+                ? new HostSimulation(seed, allowed, List.copyOf(workloads))
                 : new NodeSimulation(seed, allowed, workloads.get(0), faultHook);
     }
 

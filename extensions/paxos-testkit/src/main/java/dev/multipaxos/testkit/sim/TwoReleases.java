@@ -20,9 +20,16 @@ record TwoReleases<C, R extends @Nullable Object>(
         }
     }
 
-    /** {@return the configuration without membership changes, which {@link ObservedLevels} cannot follow} */
+    /**
+     * {@return the configuration without the faults that an upgrade does not support} {@link ObservedLevels} cannot
+     * follow membership changes of nodes. A host that is lost with the earlier release blocks each new group that uses
+     * events.
+     */
     static SimulationConfig restrict(SimulationConfig config) {
-        if (config.forced().contains(Fault.NEW_MEMBERS)) {
+        if (config.hasHosts()) {
+            return config.withFaults(
+                    config.faults().stream().filter(fault -> !fault.isDamage()).toList());
+        } else if (config.forced().contains(Fault.NEW_MEMBERS)) {
             throw new IllegalArgumentException("a rolling upgrade of standalone nodes has fixed members: remove"
                     + " the forced fault NEW_MEMBERS from the configuration " + config);
         }

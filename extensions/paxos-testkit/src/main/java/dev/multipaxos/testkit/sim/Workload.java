@@ -42,8 +42,8 @@ public interface Workload<C, R extends @Nullable Object> {
      * checks them with {@link Codec#decodeAtVersion} of its release. The simulation fails if a release cannot read a
      * command that may reach it, or if the releases return different results. Until the cluster version rises, each
      * release must also restore the snapshots of the other, even if no node sends one. Standalone nodes keep
-     * their members. With {@linkplain SimulationConfig#withGroups groups}, the hosts are upgraded in the same way, and
-     * this must be the only workload.
+     * their members. With {@linkplain SimulationConfig#withGroups groups}, the hosts are upgraded in the same way,
+     * their disks are not corrupted, and this must be the only workload.
      *
      * <p>The rollout begins after the first command and takes 2,500 events on average, or on hosts as many
      * milliseconds. The cluster version then rises. The later release's queries begin after the last node is upgraded.
