@@ -104,6 +104,9 @@ final class HostSimulation implements SimulationRun {
         }
         HostRecovery recovery = new HostRecovery(world);
         recovery.heal();
+        if (rollout != null) {
+            recovery.checkAllChoose(true); // The deployment ends only when the hosts have met again.
+        }
         if (world.random.nextInt(3) == 0 && swarm.hosts() >= HostSwarm.REPLICAS) {
             recovery.checkMajoritiesChoose(world.host(swarm.lossyHost()));
             recovery.heal();
