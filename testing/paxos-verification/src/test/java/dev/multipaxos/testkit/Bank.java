@@ -55,7 +55,7 @@ final class Bank implements StateMachine<Long, String> {
     }
 
     @Override
-    @SuppressWarnings("NonAtomicVolatileUpdate") // Only the apply thread writes.
+    @SuppressWarnings({"NonAtomicVolatileUpdate", "NullAway"}) // Only the apply thread writes, and null is a trait.
     public String apply(Context at, Long amount) {
         if (amount == ODD && traits.contains(Trait.THROWS_AT_ODD)) {
             throw new IllegalStateException("unlucky");

@@ -1,6 +1,7 @@
 package dev.multipaxos.testkit;
 
 import static dev.multipaxos.fixtures.Cluster.LONG;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -51,7 +52,6 @@ final class Banks implements AutoCloseable {
 
     final LocalNetwork network = new LocalNetwork(1);
     final Map<Integer, MemoryStorage> disks = new TreeMap<>();
-    final Map<Integer, Bank> machines = new ConcurrentHashMap<>(); // The last one that each member has created.
     int version;
     int responseFormat;
     Retention retention = Retention.defaults();
@@ -60,6 +60,7 @@ final class Banks implements AutoCloseable {
     private final Kind kind;
     private final Membership membership;
     private final Map<Integer, GroupType<Bank, Long, String>> types = new TreeMap<>();
+    private final Map<Integer, Bank> machines = new ConcurrentHashMap<>();
     private final Map<Integer, Member> running = new TreeMap<>();
 
     /** Starts a new cluster, and waits until all members serve. */
@@ -170,18 +171,23 @@ final class Banks implements AutoCloseable {
             PaxosException.StartFailed failed =
                     catchThrowableOfType(PaxosException.StartFailed.class, () -> start(id, traits));
             assertThat(failed).as("the failure of the start").isNotNull();
-            return failed.getMessage();
+            return String.valueOf(failed.getMessage());
         }
         Member member = start(id, traits);
         CompletableFuture<?> read = member.group().reader(Bank.class).read(Consistency.LOCAL, bank -> true);
         Cluster.await(() -> member.failure().isDone() || (read.isDone() && !read.isCompletedExceptionally()));
         assertThat(member.failure()).as("the failure of the group").isDone();
         stop(id);
-        return member.failure().join().getMessage();
+        return String.valueOf(member.failure().join().getMessage());
     }
 
     Member member(int id) {
-        return running.get(id);
+        return requireNonNull(running.get(id));
+    }
+
+    /** {@return the last state machine that a member has created} */
+    Bank machine(int id) {
+        return requireNonNull(machines.get(id));
     }
 
     String deposit(int id, long amount) {

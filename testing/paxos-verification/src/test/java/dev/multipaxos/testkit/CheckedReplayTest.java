@@ -174,7 +174,7 @@ class CheckedReplayTest {
     private static void closeDuringCommandAndExpectRefusal(Kind kind) {
         try (Banks banks = new Banks(kind, 1, WAITS_FOR_CLOSE)) {
             CompletableFuture<String> unused = banks.member(1).group().propose(10L);
-            Bank bank = banks.machines.get(1);
+            Bank bank = banks.machine(1);
             Cluster.await(() -> bank.applied.get() == 1);
 
             assertThat(banks.refusal(1, BONUS)).contains(DIFFERS);
@@ -236,7 +236,7 @@ class CheckedReplayTest {
         try (Banks banks = new Banks(Kind.NODES, 1, SNAPSHOT_SHARES)) {
             banks.depositThirty(1);
             CompletableFuture<Long> snapshot = banks.member(1).snapshot().get();
-            banks.machines.get(1).captured.await();
+            banks.machine(1).captured.await();
             banks.deposit(1, 10);
             snapshot.join();
 
@@ -324,7 +324,7 @@ class CheckedReplayTest {
                     .join();
 
             assertThat(banks.deposit(3, 1)).isEqualTo("balance 32");
-            assertThat(banks.machines.get(3).applied).hasValue(2);
+            assertThat(banks.machine(3).applied).hasValue(2);
         }
     }
 
