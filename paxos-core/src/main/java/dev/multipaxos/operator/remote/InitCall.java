@@ -27,6 +27,7 @@ import java.util.Set;
 public final class InitCall {
     private final Transport transport;
     private final Bytes hello;
+    private final List<String> given;
 
     // The following fields are guarded by this.
     private final Map<String, String> states = new LinkedHashMap<>(); // the last news from each address
@@ -40,7 +41,8 @@ public final class InitCall {
     public InitCall(Transport transport, int group, List<String> addresses) {
         this.transport = transport;
         this.hello = HelloCodec.encode(new Hello.Client(Hello.PROTOCOL_VERSION, 0, group, true, true).operating());
-        addresses.stream().map(String::strip).forEach(address -> states.put(address, address + " has not responded"));
+        this.given = addresses.stream().map(String::strip).toList();
+        given.forEach(address -> states.put(address, address + " has not responded"));
         if (states.isEmpty()) {
             throw new PaxosException.InvalidConfiguration(List.of("specify the address of at least one member"));
         }
@@ -108,7 +110,10 @@ public final class InitCall {
                 }
             });
         } catch (IllegalArgumentException e) {
-            throw new PaxosException.InvalidConfiguration(List.of(String.valueOf(e.getMessage())));
+            if (given.contains(address)) {
+                throw new PaxosException.InvalidConfiguration(List.of(String.valueOf(e.getMessage())));
+            }
+            settle(address, address + ": " + e.getMessage());
         }
     }
 
@@ -124,8 +129,12 @@ public final class InitCall {
             case ClientMessage.Discovered(DiscoveryResponse.Initialized member) -> {
                 seenMembers = member.view().addresses().size();
                 clusterExists |= member.votes();
-                yield "it has data, and is waiting for the other initial members. If their logs ask for init, run it"
-                        + " at one of them";
+                // If a majority has restarted since the first node was approved, one of those must be approved too.
+                member.view()
+                        .addresses()
+                        .values()
+                        .forEach(other -> states.putIfAbsent(other, other + " has not responded"));
+                yield "it has data, and is waiting for the other initial members";
             }
             case ClientMessage.AdminResponse refusal -> {
                 String why = AdminClient.reason(refusal);
@@ -164,8 +173,8 @@ public final class InitCall {
     private synchronized PaxosException timedOut(Duration timeout) {
         String details = " within " + Waits.text(timeout) + ":\n  " + String.join("\n  ", states.values());
         if (isNew()) {
-            return new PaxosException.OutcomeUnknown(
-                    "the bootstrap was requested, but no member confirmed it" + details);
+            return new PaxosException.OutcomeUnknown("the bootstrap was requested, but no member confirmed it" + details
+                    + "\nIt may still succeed. Run init again, with a longer timeout");
         }
         PaxosException failure =
                 new PaxosException.Unavailable("nothing was changed, because no cluster could be created" + details);

@@ -46,19 +46,19 @@ public final class ReplayMismatch extends IllegalStateException {
                 + " Nothing was served, and nothing is lost. "
                 + (isSameBuild ? snapshotAdvice() + sameBuildAdvice() : otherBuildAdvice() + snapshotAdvice())
                 + "If responses contain something local, such as the clock, leave it out in"
-                + " StateMachine.comparable, and raise responseFormat. See"
-                + " docs/guide/upgrading.md#if-a-replay-differs";
+                + " StateMachine.comparable, and raise responseFormat. To accept other results without"
+                + " splitting the cluster, see docs/guide/upgrading.md#if-a-replay-differs";
     }
 
     private static String sameBuildAdvice() {
         return "The build is the same as before. If a setting that `apply` reads has changed, change it back, and pass"
-                + " such values in commands. To accept the new results instead, raise responseFormat. ";
+                + " such values in commands. ";
     }
 
     private static String otherBuildAdvice() {
         return "The previous build can start again. If this build changes what `apply` does, or a setting that it"
                 + " reads, guard the change with at.version(). If it changes only the wording or the encoding of"
-                + " responses, or if you accept the new results, raise responseFormat. ";
+                + " responses, raise responseFormat. ";
     }
 
     private String snapshotAdvice() {

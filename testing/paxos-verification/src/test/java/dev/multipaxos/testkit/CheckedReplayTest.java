@@ -95,6 +95,9 @@ class CheckedReplayTest {
                         .isFalse();
                 assertThat(banks.deposit(1, 0)).isEqualTo("balance 30");
                 assertThat(first.status().catalog().peers().connected()).containsExactly(2);
+                assertThat(requireNonNull(last.host()).status().health().toString())
+                        .contains("connects only when its groups have replayed")
+                        .doesNotContain("unreachable");
             } finally {
                 mayReplay.complete(true);
             }

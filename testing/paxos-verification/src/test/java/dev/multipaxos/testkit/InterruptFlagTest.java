@@ -157,6 +157,11 @@ class InterruptFlagTest {
         }
 
         @Override
+        public Long comparable(Long response) {
+            return enter("comparable", response);
+        }
+
+        @Override
         public OptionalLong digest(Context at) {
             return enter("digest", OptionalLong.of(value));
         }

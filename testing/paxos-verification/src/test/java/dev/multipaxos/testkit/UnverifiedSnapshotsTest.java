@@ -116,6 +116,7 @@ class UnverifiedSnapshotsTest {
     private final MemoryStorage[] disks = new MemoryStorage[4];
     private final Numbers[] machines = new Numbers[4];
     private final List<PaxosNode<Long, Long>> nodes = new ArrayList<>();
+    private int responseFormat;
 
     @AfterEach
     void closeAll() {
@@ -132,6 +133,7 @@ class UnverifiedSnapshotsTest {
                 .storage(storage)
                 .transport(network.transport(id))
                 .retention(retention)
+                .responseFormat(responseFormat)
                 .start();
         nodes.add(node);
         return node;
@@ -210,6 +212,8 @@ class UnverifiedSnapshotsTest {
         snapshots(size, 0);
         crashAll(size);
 
+        // With half of the numbers, the members have given wrong responses, which the correction changes.
+        responseFormat += fault == Program.READS_HALF ? 1 : 0;
         startAll(size, correction);
         nodes.get(0).propose(0L, LONG).join();
         for (int id = 1; id <= size; id++) {

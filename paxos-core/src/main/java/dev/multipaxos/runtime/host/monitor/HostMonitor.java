@@ -136,6 +136,9 @@ public final class HostMonitor {
                         .toList())
                 .connected(source.reachable());
         stores.addTo(status, source.storeReporters());
+        if (catalog.gate().refusesMembers() && source.stopReason() == null) {
+            status.joining("it has a new version, and connects only when its groups have replayed their logs");
+        }
         StopReason why = source.stopReason();
         if (why != null) {
             status.role(NodeStatus.Role.STOPPED).leader(0).failure(why.cause());

@@ -332,14 +332,13 @@ class AutomaticMembershipTest {
         cluster.network.healCuts();
         AutomaticProcess absent = all.getFirst();
         all.replaceAll(machine -> cluster.start(machine == absent ? absent.config : machine.config.wiped()));
-        InitCall atAbsent = new InitCall(cluster.network.new Endpoint(), 1, List.of("m0:1"));
-        assertThat(cluster.within(SHORTLY, atAbsent::poll)).isFalse();
+        cluster.pass(SHORTLY);
         assertThat(all.subList(1, 5))
                 .noneMatch(AutomaticProcess::hasId)
                 .allSatisfy(machine -> assertThat(machine.waitingReason())
                         .contains("most listed directories are empty", "paxos init --at " + machine.config.address()));
 
-        InitCall second = new InitCall(cluster.network.new Endpoint(), 1, List.of("m0:1", "m3:1"));
+        InitCall second = new InitCall(cluster.network.new Endpoint(), 1, List.of("m0:1"));
         cluster.await("init succeeds", SHORTLY, second::poll);
         assertThat(second.isNew()).isTrue();
         cluster.awaitWhole(all);
