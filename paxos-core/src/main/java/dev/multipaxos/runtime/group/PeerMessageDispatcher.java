@@ -96,7 +96,7 @@ final class PeerMessageDispatcher implements PeerFrames {
 
     /**
      * {@return when the last frame arrived} Frames that a removed node gets too do not count: probes, fitness reports,
-     * and pre-votes and their responses from nodes that are no members.
+     * the pre-vote messages of non-members, and everything from a peer that may not supply state.
      */
     long lastFrameNanos() {
         return lastFrameNanos;
@@ -124,7 +124,9 @@ final class PeerMessageDispatcher implements PeerFrames {
         } catch (WireException e) {
             refuse("the frame cannot be decoded: " + e.getMessage());
         }
-        lastFrameNanos = wasProbe || wasPreVoteOfNonMember ? lastFrameNanos : clock.nowNanos();
+        if (!wasProbe && !wasPreVoteOfNonMember && sources.isTrusted(sender)) {
+            lastFrameNanos = clock.nowNanos();
+        }
     }
 
     /** Drops an invalid frame, and logs a warning the first time that each kind of problem occurs. */
