@@ -160,7 +160,8 @@ class ApplicationMistakesTest {
         });
         Execution<String, Bytes> other =
                 new Execution<>(new BuggyMachine(), lacking, Codec.bytes(), new Sessions(SessionRules.STANDARD));
-        assertThat(other.problem(1, Bytes.utf8("fine"))).contains("cannot be decoded at node 1", REPLACED);
+        assertThat(other.decodeCheck().problem(1, Bytes.utf8("fine")))
+                .contains("cannot be decoded at node 1", REPLACED);
         execute(other, new Command(Command.Kind.OPEN, -5, 0, 0, Bytes.EMPTY));
         Command first = new Command(Command.Kind.APPLY, slot << 20, 1, 1, Bytes.utf8("fine"));
         assertThatThrownBy(() -> execute(other, first))

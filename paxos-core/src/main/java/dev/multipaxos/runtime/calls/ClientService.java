@@ -262,7 +262,7 @@ public final class ClientService implements Deadlines.Task {
         if (command.payloadBytes() > taken) {
             return "a command of " + command.payloadBytes() + " bytes is larger than the cluster's limit of " + taken;
         }
-        return execution.problem(node, command.payload());
+        return execution.decodeCheck().problem(node, command.payload());
     }
 
     /**

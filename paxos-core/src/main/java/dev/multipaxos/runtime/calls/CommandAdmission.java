@@ -114,7 +114,7 @@ public final class CommandAdmission<C> {
         int limit = valueBytesMax.getAsInt();
         return rewritten.length() > limit
                 ? "admit returned " + rewritten.length() + " bytes, but the limit is " + limit + " (Limits.valueBytes)"
-                : execution.problem(node, rewritten);
+                : execution.decodeCheck().problem(node, rewritten);
     }
 
     private final class Validator implements BatchSplitter.CommandValidator {

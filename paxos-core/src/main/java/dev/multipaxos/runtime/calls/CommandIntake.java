@@ -77,7 +77,10 @@ public final class CommandIntake {
             return;
         }
         frame.onAccepted(bytes);
-        if (bytes > 0 && (frame.needsAuthorizer() || admission.isEnabled() || !execution.hasFastDecode())) {
+        if (bytes > 0
+                && (frame.needsAuthorizer()
+                        || admission.isEnabled()
+                        || !execution.decodeCheck().isFast())) {
             check.add(new QueuedCommands(commands.commands(), commands.count(), frame), current);
         } else {
             enter(frame, bytes, BatchSplitter.of(commands, batcher.batchBytes(), frame.validator), true, leader);

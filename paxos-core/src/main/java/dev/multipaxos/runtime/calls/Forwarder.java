@@ -179,7 +179,7 @@ public final class Forwarder {
     private @Nullable String payloadProblem(CommandReader command) {
         return command.session() == MetadataUpdate.SESSION
                 ? null
-                : execution.problemOfForwarded(node, command.payload());
+                : execution.decodeCheck().problemOfForwarded(node, command.payload());
     }
 
     /** A forwarded frame. Its sender learns of dropped commands only if they make up the entire frame. */

@@ -27,8 +27,8 @@ import java.util.zip.CRC32;
 /**
  * A fingerprint of the code that a member runs. Members that run different code may compute different digests of equal
  * states, even though both are correct. The application version does not reveal this, because a release that changes
- * the digest need not change the version. The fingerprint therefore covers the classes themselves and the Java version.
- * It does not cover configuration.
+ * the digest need not change the version. The fingerprint therefore covers the classes themselves and the Java
+ * version. It does not cover configuration.
  *
  * @param id a hash of the classes, the Java version and the application version
  * @param isKnown whether the classes were found; if they were not, equal ids do not prove that two members run the same

@@ -4,7 +4,6 @@ import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.Codec;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.ManagedStateMachine;
-import dev.multipaxos.PaxosException;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.StoreFailedException;
@@ -40,7 +39,6 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -64,7 +62,7 @@ public final class Execution<C, R> implements SlotExecution {
 
     private final InterruptClearingMachine<C, R> stateMachine;
     private final Codec<C> commandCodec;
-    private final boolean hasFastDecode;
+    private final DecodeCheck decodeCheck;
     private final ResponseEncoder<R> responseEncoder;
     private final Sessions sessions;
     private final ClusterFeatureLevels levels;
@@ -109,7 +107,7 @@ public final class Execution<C, R> implements SlotExecution {
             ChosenMembers members) {
         this.stateMachine = new InterruptClearingMachine<>(stateMachine);
         this.commandCodec = commands;
-        this.hasFastDecode = commands.isCheap();
+        this.decodeCheck = new DecodeCheck(commands, levels);
         this.responseEncoder = new ResponseEncoder<>(results);
         this.responseHasher = new ResponseHasher<>(this.stateMachine, responseEncoder);
         this.sessions = sessions;
@@ -591,58 +589,9 @@ public final class Execution<C, R> implements SlotExecution {
         }
     }
 
-    /**
-     * Checks that every member can decode a command. The check runs before the command enters the log, because a member
-     * stops at a chosen command that it cannot decode. A client can send arbitrary bytes, and may run a newer version
-     * of the application than some members. Any thread may call this method, just as any thread may call the codec.
-     *
-     * @param node this node's id, for the error message
-     * @param payload the encoded command
-     * @return why the command must not enter the log; null if it may
-     */
-    @Nullable
-    public String problem(int node, Bytes payload) {
-        return problem(commandCodec, node, payload, levels.now().version());
-    }
-
-    /**
-     * Checks that this node can decode a forwarded command. The sender has already compared the command with the
-     * cluster version, and may have executed a version change that this node has not executed yet.
-     */
-    @Nullable
-    public String problemOfForwarded(int node, Bytes payload) {
-        return problem(commandCodec, node, payload, levels.ownVersion());
-    }
-
-    /** {@return why a version of the application cannot decode a command; null if it can} */
-    static @Nullable String problem(Codec<?> commandCodec, int node, Bytes payload, int version) {
-        String why;
-        // this may be an application thread, whose interrupt flag must be preserved
-        boolean interrupted = InterruptFlag.clear();
-        try {
-            if (commandCodec.decodeAtVersion(payload, version) != null
-                    || !Objects.equals(payload, commandCodec.encodeNull())) {
-                return null;
-            }
-            why = "they decode to null, which is allowed only for a result";
-        } catch (PaxosException.NotExecuted tooNew) {
-            return tooNew.getMessage() + ". The cluster has not reached that version yet. Start every member with it"
-                    + " (the setting `version`), and propose the command after the cluster version has risen";
-        } catch (Throwable thrown) { // the bytes are at fault, for example if deep nesting overflows the stack
-            String replaced = ReplacedJar.remedy(thrown).strip();
-            why = thrown + (replaced.isEmpty() ? "" : ". " + replaced);
-        } finally {
-            InterruptFlag.restore(interrupted);
-        }
-        return "the command's " + payload.length() + " bytes cannot be decoded at node " + node + ": " + why;
-    }
-
-    /**
-     * {@return whether {@link #problem} is fast for every command, and so may be called on the event loop} See {@link
-     * Codec#isCheap}.
-     */
-    public boolean hasFastDecode() {
-        return hasFastDecode;
+    /** {@return the check that commands must pass before they enter the log} */
+    public DecodeCheck decodeCheck() {
+        return decodeCheck;
     }
 
     /**

@@ -24,17 +24,17 @@ public record VersionRequirement(ClusterFeatureLevels levels, int version, Strin
     public static @Nullable VersionRequirement of(
             Codec<?> codec, int node, Bytes payload, ClusterFeatureLevels levels) {
         int refused = levels.now().version();
-        String refusal = Execution.problem(codec, node, payload, refused);
+        String refusal = DecodeCheck.problem(codec, node, payload, refused);
         if (refusal == null) {
             return null;
         }
         int accepted = levels.ownVersion();
-        if (accepted <= refused || Execution.problem(codec, node, payload, accepted) != null) {
+        if (accepted <= refused || DecodeCheck.problem(codec, node, payload, accepted) != null) {
             throw new PaxosException.NotExecuted("the command was refused: " + refusal);
         }
         while (accepted - refused > 1) {
             int middle = (refused + accepted) >>> 1;
-            String problem = Execution.problem(codec, node, payload, middle);
+            String problem = DecodeCheck.problem(codec, node, payload, middle);
             if (problem == null) {
                 accepted = middle;
             } else {

@@ -97,8 +97,8 @@ final class HostSimulation implements SimulationRun {
     private void recover(@Nullable Assurances frozen) {
         Rollout rollout = world.rollout();
         if (rollout != null && rollout.hasBegun()) {
-            // A new group that uses events waits for the end of a deployment (decision 91). The upgraded hosts restart
-            // too, so that every host learns the release of each other one.
+            // A new group that uses events refuses commands until a deployment has ended (decision 91). The upgraded
+            // hosts restart too, so that every host learns the release of each other one.
             rollout.finish();
             world.up().forEach(SimulatedHost::kill);
         }

@@ -263,6 +263,28 @@ class FeatureGuaranteesTest {
         checkTimers(cluster);
     }
 
+    /** The absent host's version might lack timers, and to assume the new version would prevent a rollback. */
+    @Test
+    void a_new_group_with_timers_names_the_absent_host_that_keeps_a_deployment_from_ending() {
+        ReleaseCluster cluster = new ReleaseCluster(Kind.HOSTS, 3, Feature.TIMERS.machines);
+        cluster.start(1, 1, 2, 3);
+        cluster.pass(Duration.ofSeconds(5));
+        cluster.kill(3);
+        cluster.start(2, 1, 2);
+        cluster.await(cluster.create()).join();
+        for (Member caller : List.of(cluster.leader(), cluster.follower())) {
+            assertThat(cluster.await(caller.propose(0)))
+                    .failsWithin(Duration.ZERO)
+                    .withThrowableOfType(Exception.class)
+                    .havingCause()
+                    .isInstanceOf(PaxosException.Unavailable.class)
+                    .withMessageContainingAll("uses timers", "3=cannot be reached", "remove those that are lost");
+        }
+
+        cluster.start(1, 1, 2);
+        checkTimers(cluster);
+    }
+
     @ParameterizedTest
     @EnumSource(
             value = Feature.class,
