@@ -139,3 +139,21 @@ tests:
         eval_time: 10m
         exp_samples:
           - {labels: '{alertname="PaxosRestartWouldFail"}', value: 1}
+
+  # Members 1 and 2 have slow disks, and members 3 and 4 do not. The even ones export their timers through OTLP.
+  - interval: 1m
+    input_series:
+      - {series: 'paxos_journal_fsync_seconds_bucket{job="j", member="1", group="hosts", le="0.5"}', values: '0+60x20'}
+      - {series: 'paxos_journal_fsync_seconds_bucket{job="j", member="1", group="hosts", le="+Inf"}', values: '0+60x20'}
+      - {series: 'paxos_journal_fsync_milliseconds_bucket{job="j", member="2", group="hosts", le="500"}', values: '0+60x20'}
+      - {series: 'paxos_journal_fsync_milliseconds_bucket{job="j", member="2", group="hosts", le="+Inf"}', values: '0+60x20'}
+      - {series: 'paxos_journal_fsync_seconds_bucket{job="j", member="3", group="hosts", le="0.005"}', values: '0+60x20'}
+      - {series: 'paxos_journal_fsync_seconds_bucket{job="j", member="3", group="hosts", le="+Inf"}', values: '0+60x20'}
+      - {series: 'paxos_journal_fsync_milliseconds_bucket{job="j", member="4", group="hosts", le="5"}', values: '0+60x20'}
+      - {series: 'paxos_journal_fsync_milliseconds_bucket{job="j", member="4", group="hosts", le="+Inf"}', values: '0+60x20'}
+    promql_expr_test:
+      - expr: count by (member) (ALERTS{alertname="PaxosSlowDisk", alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{member="1"}', value: 1}
+          - {labels: '{member="2"}', value: 1}

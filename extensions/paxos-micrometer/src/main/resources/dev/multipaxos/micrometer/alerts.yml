@@ -98,8 +98,9 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: the leader has changed repeatedly in the last hour"
 
+      # Micrometer's OTLP registry exports timers in milliseconds.
       - alert: PaxosSlowDisk
-        expr: histogram_quantile(0.99, sum by (job, group, member, le) (rate(paxos_journal_fsync_seconds_bucket[5m]))) > 0.1
+        expr: (histogram_quantile(0.99, sum by (job, group, member, le) (rate(paxos_journal_fsync_seconds_bucket[5m]))) or histogram_quantile(0.99, sum by (job, group, member, le) (rate(paxos_journal_fsync_milliseconds_bucket[5m]))) / 1000) > 0.1
         for: 10m
         labels:
           severity: warning

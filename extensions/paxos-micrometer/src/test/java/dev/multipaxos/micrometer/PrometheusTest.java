@@ -62,6 +62,17 @@ class PrometheusTest {
         return queries;
     }
 
+    @Test
+    void every_query_of_a_timer_also_reads_the_milliseconds_of_the_otlp_registry() throws IOException {
+        Set<String> queries = dashboard();
+        queries.addAll(alerts());
+        queries.removeIf(query -> !query.matches(".*_seconds_(bucket|count|sum|max).*"));
+
+        assertThat(queries)
+                .hasSizeGreaterThan(5)
+                .allMatch(query -> query.matches(".* or .*_milliseconds.* / 1000\\)?"));
+    }
+
     private static boolean isForHostsOnly(String query) {
         return query.contains("group=\"hosts\"") || (query.contains("paxos_host_") && !query.contains("paxos_problem"));
     }
