@@ -46,6 +46,7 @@ module dev.multipaxos {
             dev.multipaxos.transport.netty;
     exports dev.multipaxos.work to
             dev.multipaxos.locks,
+            dev.multipaxos.spring,
             dev.multipaxos.testkit,
             dev.multipaxos.transport.netty;
     exports dev.multipaxos.runtime.clock to

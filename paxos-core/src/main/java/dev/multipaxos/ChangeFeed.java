@@ -10,7 +10,6 @@ import dev.multipaxos.wire.client.FeedRequest;
 import dev.multipaxos.wire.client.FeedResponse;
 import dev.multipaxos.wire.stored.StoredCursor;
 import dev.multipaxos.work.ScopedCarrier;
-import dev.multipaxos.work.Supervisor;
 import dev.multipaxos.work.WorkScope;
 import java.time.Duration;
 import java.util.List;
@@ -195,13 +194,17 @@ public final class ChangeFeed<C> {
      * daemon thread. The subscription saves its progress with {@link #commit} only about once a second, so a later
      * subscription may receive some changes again. Failed requests are retried.
      *
+     * <p>The handler receives every command that the same node, host or client proposes after this method has returned.
+     * To ensure that, those commands wait until the cursor is known to exist, which takes one or two round trips. A
+     * command fails with {@link PaxosException.Unavailable} if its deadline passes first.
+     *
      * <p>On a host, the subscription runs whenever the group has a replica there. A subscription to the feed of a
      * {@link LeaderTerm} is closed when the term ends, and saves its progress ten times a second. If it fails
      * permanently, so does the registration of the leader work. A subscription that keeps failing, or has failed
      * permanently, appears in its member's health as {@link NodeHealth.Reason#WORK_FAILED}.
      *
      * <p>The next page of changes is fetched after the handler returns, so a slow handler does not fill the heap. The
-     * subscription also saves its progress when it is closed.
+     * subscription also saves its progress when it is closed, or its node, host or client is.
      *
      * <p><b>Deleted cursors.</b> If a cursor that leader work uses is deleted, the registrations on the other members
      * fail when they next lead and subscribe:
@@ -221,8 +224,8 @@ public final class ChangeFeed<C> {
      *
      * @param cursor the name of the cursor; see {@link #openCursor}
      * @param handler processes the changes
-     * @return the subscription. It {@linkplain Watch#ended ends} after it was closed and its handler has returned, or
-     *     when it fails permanently
+     * @return the subscription. It {@linkplain Watch#ended ends} after it was closed or has failed permanently, once
+     *     its handler has returned and its writes to the cursor have ended
      */
     public Watch subscribe(String cursor, Handler<C> handler) {
         Objects.requireNonNull(handler, "handler");
@@ -230,7 +233,7 @@ public final class ChangeFeed<C> {
         WorkScope scope = scoped.scopes().get();
         // The subscription of a term saves its position after that term has ended.
         ChangeFeed<C> unbound = new ChangeFeed<>(scoped.unbound(), codec, deadline, retainedBytes);
-        return new Supervisor(scope, new FeedSubscription<>(unbound, checked(cursor), handler, scope)).start();
+        return FeedSubscription.start(unbound, checked(cursor), handler, scope);
     }
 
     /**

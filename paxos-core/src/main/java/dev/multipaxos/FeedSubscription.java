@@ -2,8 +2,10 @@ package dev.multipaxos;
 
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.work.Attempt;
+import dev.multipaxos.work.CommandHold;
 import dev.multipaxos.work.Failures;
 import dev.multipaxos.work.KnownCursors;
+import dev.multipaxos.work.Supervisor;
 import dev.multipaxos.work.Work;
 import dev.multipaxos.work.WorkScope;
 import java.time.Duration;
@@ -41,6 +43,8 @@ final class FeedSubscription<C> implements Work {
     private final ChangeFeed.Handler<C> handler;
     private final KnownCursors knownCursors;
     private final long commitNanos;
+    private volatile CommandHold.@Nullable Opening opening; // null unless the subscription may create its cursor
+    private CompletableFuture<?> lastWrite = CompletableFuture.completedFuture(null);
     private ChangeFeed.@Nullable Cursor cursor;
     private ChangeFeed.Position position = new ChangeFeed.Position(1, 0);
     private boolean hasUncommitted;
@@ -51,12 +55,22 @@ final class FeedSubscription<C> implements Work {
     private long idleCheckSlot;
     private long idleCheckNanos = System.nanoTime();
 
-    FeedSubscription(ChangeFeed<C> feed, String name, ChangeFeed.Handler<C> handler, WorkScope scope) {
+    private FeedSubscription(ChangeFeed<C> feed, String name, ChangeFeed.Handler<C> handler, WorkScope scope) {
         this.feed = feed;
         this.name = name;
         this.handler = handler;
         this.knownCursors = scope.knownCursors();
-        this.commitNanos = scope.isTerm() ? TERM_COMMIT_NANOS : COMMIT_NANOS;
+        this.commitNanos = scope.term() == null ? COMMIT_NANOS : TERM_COMMIT_NANOS;
+    }
+
+    /** Starts a subscription. Until its cursor exists, the later commands of the scope's owner wait. */
+    static <C> Watch start(ChangeFeed<C> feed, String name, ChangeFeed.Handler<C> handler, WorkScope scope) {
+        FeedSubscription<C> subscription = new FeedSubscription<>(feed, name, handler, scope);
+        Supervisor supervisor = new Supervisor(scope, subscription);
+        if (subscription.knownCursors.used(name) == null && !subscription.knownCursors.wasDeleted(name)) {
+            subscription.opening = scope.owner().beginOpening(scope.groupKey(), supervisor::hurry);
+        }
+        return supervisor.start();
     }
 
     @Override
@@ -75,10 +89,35 @@ final class FeedSubscription<C> implements Work {
     }
 
     @Override
+    public boolean startsWhilePaused() {
+        return true;
+    }
+
+    @Override
+    public boolean isAwaited() {
+        CommandHold.Opening pending = opening;
+        return pending != null && pending.isAwaited();
+    }
+
+    @Override
+    public void onStopped() {
+        endOpening();
+    }
+
+    private void endOpening() {
+        CommandHold.Opening pending = opening;
+        opening = null;
+        if (pending != null) {
+            pending.end();
+        }
+    }
+
+    @Override
     public CompletableFuture<?> start(Attempt attempt) {
         return attempt.run(() -> {
             resume(attempt);
             while (attempt.isActive()) {
+                attempt.resumed().join();
                 step(attempt);
             }
         });
@@ -87,7 +126,8 @@ final class FeedSubscription<C> implements Work {
     private void resume(Attempt attempt) {
         wasAbsent |= attempt.followsAbsence();
         if (cursor == null) {
-            cursor = attempt.untilEnd(open()).join();
+            cursor = write(attempt, open());
+            endOpening();
             knownCursors.onUsed(cursor);
             position = cursor.position();
         } else {
@@ -99,11 +139,23 @@ final class FeedSubscription<C> implements Work {
         respondedNanos = System.nanoTime();
     }
 
+    /** Waits for a write. If the attempt ends first, {@link #finish} waits for it. */
+    private ChangeFeed.Cursor write(Attempt attempt, CompletableFuture<ChangeFeed.Cursor> sent) {
+        lastWrite = sent;
+        return attempt.untilEnd(sent).join();
+    }
+
     private CompletableFuture<ChangeFeed.Cursor> open() {
         ChangeFeed.Cursor used = knownCursors.used(name);
         if (used != null) {
             return feed.reopen(used);
         } else if (!knownCursors.wasDeleted(name)) {
+            // An existing cursor lets the commands pass sooner, and also while a full disk refuses the write.
+            CompletableFuture<?> unused = feed.cursors().thenAccept(all -> {
+                if (all.stream().anyMatch(stored -> stored.name().equals(name))) {
+                    endOpening();
+                }
+            });
             return feed.openCursor(name);
         }
         return feed.cursors()
@@ -136,7 +188,7 @@ final class FeedSubscription<C> implements Work {
         long waitNanos = hasAdvanced ? commitNanos - (System.nanoTime() - committedNanos) : WAIT_NANOS;
         if (waitNanos <= 0) {
             checkAfterGap(attempt);
-            onCommitted(attempt.untilEnd(commit()).join());
+            onCommitted(write(attempt, commit()));
             return;
         }
         ChangeFeed.Page<C> page = read(attempt, Duration.ofNanos(waitNanos));
@@ -198,7 +250,8 @@ final class FeedSubscription<C> implements Work {
     }
 
     @Override
-    public Attempt.@Nullable Body cleanup() {
-        return hasUncommitted ? () -> onCommitted(commit().join()) : null;
+    public CompletableFuture<?> finish(boolean isOrderly) {
+        CompletableFuture<?> sent = lastWrite.handle((result, failure) -> true);
+        return isOrderly && hasUncommitted ? CompletableFuture.allOf(sent, commit()) : sent;
     }
 }

@@ -105,8 +105,8 @@ public interface LocalGroup<C, R extends @Nullable Object> extends GroupHandle<C
      *       starts again after a pause of up to 5 s. Leader work gets a new {@link LeaderTerm}, which has the same
      *       token if the member has kept the leadership. On a member, {@code NotHere} and {@code NodeStopped} from a
      *       replica that has moved count as such failures too</td></tr>
-     *   <tr><td>A subscription's handler or an election's task throws another exception</td> <td>The work starts again
-     *       in the same way</td></tr>
+     *   <tr><td>A subscription's handler, an election's task or an observer's listener throws another
+     *       exception</td> <td>The work starts again in the same way</td></tr>
      *   <tr><td>Leader work throws another exception, or any work throws an {@code Error}</td> <td>The work stops
      *       permanently</td></tr>
      *   <tr><td>A cursor is truncated or deleted, or a command of the feed cannot be decoded</td> <td>The subscription
@@ -114,8 +114,10 @@ public interface LocalGroup<C, R extends @Nullable Object> extends GroupHandle<C
      *   <tr><td>The member has not joined yet, the group does not exist yet, or the host has no replica</td> <td>The
      *       work waits, and starts within a second after the replica does. It thus follows the group through moves and
      *       rebuilds</td></tr>
-     *   <tr><td>The group is removed, or the node, host or client is closed</td> <td>The work stops permanently.
-     *       Register it again for a new group of the same name</td></tr>
+     *   <tr><td>The group is removed</td> <td>The work stops permanently. Register it again for a new group of the
+     *       same name</td></tr>
+     *   <tr><td>The node, host or client is closed</td> <td>The work is closed first, and {@linkplain PaxosNode#close
+     *       awaited}. Its {@link Watch#ended} fails with {@code NodeStopped}</td></tr>
      *   <tr><td>Most of a client's configured servers belong to another cluster, as after a restore</td> <td>The
      *       client's work stops permanently. Create a new client</td></tr>
      * </table>

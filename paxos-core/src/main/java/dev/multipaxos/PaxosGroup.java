@@ -41,6 +41,7 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R extends @Nullab
     private final DeferredRuntime<HostRuntime> host;
     private final GroupType<S, C, R> type;
     private final String name;
+    private final Object key;
     private final Duration callDeadline;
     private volatile @Nullable HostedGroup<S, C, R> found;
 
@@ -48,6 +49,7 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R extends @Nullab
         this.host = host;
         this.type = type;
         this.name = name;
+        this.key = HostedScope.keyOf(type, name);
         this.callDeadline = callDeadline;
     }
 
@@ -76,7 +78,10 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R extends @Nullab
 
     @Override
     public CompletableFuture<R> propose(C command, Duration deadline) {
-        return call(deadline, (open, left) -> open.node().propose(command, left));
+        return call(
+                deadline,
+                (open, left) ->
+                        open.node().propose(command, left, null, host.work().holdOf(key)));
     }
 
     @Override
@@ -85,7 +90,11 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R extends @Nullab
         return call(
                 deadline,
                 (open, left) -> open.node()
-                        .propose(command, left, seen.inGroup(open.node().groupId())));
+                        .propose(
+                                command,
+                                left,
+                                seen.inGroup(open.node().groupId()),
+                                host.work().holdOf(key)));
     }
 
     @Override

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -139,14 +140,18 @@ public final class PaxosNode<C, R extends @Nullable Object> implements LocalGrou
     public CompletableFuture<R> propose(C command, Duration deadline) {
         NodeRuntime<C, R> running = runtime.direct(); // This path allocates no lambda.
         return running != null
-                ? running.group().propose(command, deadline)
-                : runtime.call(deadline, (node, left) -> node.group().propose(command, left));
+                ? propose(running, command, null, deadline)
+                : runtime.call(deadline, (node, left) -> propose(node, command, null, left));
     }
 
     @Override
     public CompletableFuture<R> propose(C command, Bookmark seen, Duration deadline) {
         Objects.requireNonNull(seen, "bookmark");
-        return runtime.call(deadline, (node, left) -> node.group().propose(command, left, seen));
+        return runtime.call(deadline, (node, left) -> propose(node, command, seen, left));
+    }
+
+    private CompletableFuture<R> propose(NodeRuntime<C, R> node, C command, @Nullable Bookmark seen, Duration left) {
+        return node.group().propose(command, left, seen, runtime.work().holdOf(""));
     }
 
     @Override
@@ -371,16 +376,20 @@ public final class PaxosNode<C, R extends @Nullable Object> implements LocalGrou
      * threads are joined, and the transport and storage are closed. A second call to this method waits for the shutdown
      * that the first call started.
      *
-     * <p>A leader first transfers its leadership, as {@link #transferLeadership()} does, so that the other members do
+     * <p>The node first closes its {@linkplain #whileLeading supervised work}, and keeps serving until that has
+     * returned. Subscriptions then have one second to save their positions.
+     *
+     * <p>A leader then transfers its leadership, as {@link #transferLeadership()} does, so that the other members do
      * not have to wait for an election timeout. The transfer usually takes a few milliseconds, and at most one second.
      *
-     * <p>The method waits up to 10 s in total for application code that is still running, such as a command, query or
-     * callback. After that, the method logs a warning that shows where that application code is executing. If that code
-     * might still access the storage, the storage stays locked until the code returns. The method does not wait for a
-     * thread that has called {@link System#exit}, so a shutdown hook can close the node.
+     * <p>The method waits up to 10 s in total for application code that is still running, such as supervised work, a
+     * command, a query or a callback. After that, the method logs a warning that shows where that code is executing. If
+     * the code might still access the storage, the storage stays locked until it returns. The method does not wait for
+     * a thread that has called {@link System#exit}, so a shutdown hook can close the node.
      *
      * <p>Any thread may call this method. The shutdown itself needs the apply, snapshot and protocol threads. A call on
-     * one of those threads therefore only starts the shutdown, and returns without waiting.
+     * one of those threads therefore only starts the shutdown, and returns without waiting. Subscriptions then save no
+     * position.
      */
     @Override
     public void close() {
@@ -744,6 +753,7 @@ public final class PaxosNode<C, R extends @Nullable Object> implements LocalGrou
                 problems.add("priority " + options.priority
                         + " has no effect on a witness, which never leads: remove the setting");
             }
+            Optional.ofNullable(MachineLayers.wrapperProblem(stateMachine)).ifPresent(problems::add);
             problems.addAll(options.valueProblems());
             problems.addAll(MemberOptionsCheck.machineProblems(options));
             problems.addAll(options.sectionProblems());

@@ -13,8 +13,8 @@ import java.util.concurrent.CompletableFuture;
  *       {@link LocalGroup}</th></tr>
  *   <tr><td>The replica stops, restarts or moves to another host</td> <td>continues on any replica</td> <td>ends with
  *       {@code NodeStopped}</td></tr>
- *   <tr><td>The cluster is restored from a backup</td> <td>is rejected by the restored cluster, and logs a warning
- *       after 30 s. Create a new client</td> <td>has already ended, when its replica stopped</td></tr>
+ *   <tr><td>The cluster is restored from a backup</td> <td>ends with {@code Unavailable}. Create a new
+ *       client</td> <td>has already ended, when its replica stopped</td></tr>
  *   <tr><td>The group has no majority</td> <td>delivers nothing until the majority returns, and logs a warning after 30
  *       s</td> <td>is silent until the majority returns</td></tr>
  *   <tr><td>The group does not exist</td> <td>ends with {@code NotHere}</td> <td>ends with {@code NotHere}</td></tr>

@@ -18,4 +18,14 @@ public final class Threads {
             Thread.currentThread().interrupt();
         }
     }
+
+    /** {@return whether a thread is in {@link System#exit}, which waits for the shutdown hooks and never returns} */
+    public static boolean isExiting(Thread thread) {
+        for (StackTraceElement frame : thread.getStackTrace()) {
+            if (frame.getClassName().equals("java.lang.Shutdown")) {
+                return true;
+            }
+        }
+        return false;
+    }
 }

@@ -45,7 +45,14 @@ public final class Attempt {
     }
 
     public boolean isActive() {
-        return !ended.isDone() && supervisor.scope().isActive() && isInTerm.getAsBoolean();
+        Attempt term = supervisor.scope().term();
+        return !ended.isDone() && (term == null || term.isActive()) && isInTerm.getAsBoolean();
+    }
+
+    /** {@return a future that completes when the owner is not paused, or fails when the attempt ends} */
+    public CompletableFuture<Void> resumed() {
+        CompletableFuture<Void> resumed = supervisor.scope().owner().resumed();
+        return resumed.isDone() ? resumed : untilEnd(resumed);
     }
 
     /** Runs an action that does not block when the attempt ends. */
@@ -87,9 +94,8 @@ public final class Attempt {
         end();
     }
 
-    /** Stops the work permanently, even if this attempt has ended. */
-    public void failPermanently(Throwable cause) {
-        supervisor.stop(cause);
+    Supervisor supervisor() {
+        return supervisor;
     }
 
     /** Reports that the work is healthy, so that its earlier failures no longer count. */
@@ -107,7 +113,7 @@ public final class Attempt {
         CompletableFuture<Void> returned = new CompletableFuture<>();
         try {
             supervisor.startThread(() -> {
-                runHere(body);
+                callApplication(() -> runHere(body));
                 returned.complete(null);
             });
         } catch (OutOfMemoryError e) {
@@ -115,6 +121,12 @@ public final class Attempt {
             returned.complete(null);
         }
         return returned;
+    }
+
+    /** Runs code on the calling thread. The owner's {@code close} waits until it has returned. */
+    public void callApplication(Runnable code) {
+        Attempt term = supervisor.scope().term();
+        supervisor.scope().owner().run(term == null ? supervisor : term.supervisor, code);
     }
 
     private void runHere(Body body) {

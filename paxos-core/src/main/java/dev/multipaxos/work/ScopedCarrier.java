@@ -24,9 +24,7 @@ public record ScopedCarrier(ChangeFeed.Carrier calls, ChangeFeed.Carrier unbound
 
     /** {@return the carrier with its scope} A carrier that has no scope is treated like that of a client. */
     public static ScopedCarrier of(ChangeFeed.Carrier carrier) {
-        return carrier instanceof ScopedCarrier scoped
-                ? scoped
-                : new ScopedCarrier(carrier, () -> WorkScope.remote(() -> {}));
+        return carrier instanceof ScopedCarrier scoped ? scoped : new ScopedCarrier(carrier, ScopedCarrier::unowned);
     }
 
     /** {@return a new scope for work that runs on a handle} */
@@ -34,8 +32,12 @@ public record ScopedCarrier(ChangeFeed.Carrier calls, ChangeFeed.Carrier unbound
         try {
             return of(handle.carrier()).scopes().get();
         } catch (UnsupportedOperationException e) { // The handle is the application's own, and has no feed.
-            return WorkScope.remote(() -> {});
+            return unowned();
         }
+    }
+
+    private static WorkScope unowned() {
+        return WorkScope.remote(new WorkOwner(), "", () -> {});
     }
 
     @Override

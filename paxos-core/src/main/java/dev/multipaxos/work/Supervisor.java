@@ -7,6 +7,7 @@ import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.PeerText;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
@@ -57,6 +58,8 @@ public final class Supervisor implements Watch {
     private @Nullable Attempt current;
     private @Nullable Throwable stopCause;
     private boolean isStopped;
+    private boolean isOrderly; // whether the work or its owner was closed
+    private @Nullable Runnable nextPoll; // has no effect unless the supervisor is in a pause
     private int failures;
 
     public Supervisor(WorkScope scope, Work work) {
@@ -93,7 +96,31 @@ public final class Supervisor implements Watch {
         if (attempt != null) {
             run(attempt);
         } else {
-            scope.schedule(Backoff.delay(POLL_MILLIS_MIN, POLL_MILLIS_MAX, polls), () -> poll(polls + 1));
+            pollAfter(Backoff.delay(POLL_MILLIS_MIN, POLL_MILLIS_MAX, polls), polls + 1);
+        }
+    }
+
+    private void pollAfter(long pauseMillis, int polls) {
+        AtomicBoolean isDue = new AtomicBoolean(true);
+        Runnable once = () -> {
+            if (isDue.getAndSet(false)) {
+                poll(polls);
+            }
+        };
+        synchronized (this) {
+            nextPoll = once;
+        }
+        scope.schedule(work.isAwaited() ? Math.min(pauseMillis, RETRY_MILLIS_MIN) : pauseMillis, once);
+    }
+
+    /** Ends the current pause, if there is one, because the work has become {@linkplain Work#isAwaited awaited}. */
+    public void hurry() {
+        Runnable poll;
+        synchronized (this) {
+            poll = nextPoll;
+        }
+        if (poll != null) {
+            scope.schedule(0, poll);
         }
     }
 
@@ -127,7 +154,16 @@ public final class Supervisor implements Watch {
         if (work.waitsThroughOutages()) {
             watchScope(attempt);
         }
-        CompletableFuture.completedFuture(attempt).thenCompose(work::start).whenComplete((result, thrown) -> {
+        CompletableFuture<?> resumed = attempt.resumed();
+        if (!resumed.isDone()) {
+            whileCurrent(attempt, RETURN_MILLIS, () -> {
+                if (!resumed.isDone()) {
+                    LOG.info("{} is waiting until Spring has created all beans, so no bean may wait for it", name);
+                }
+            });
+        }
+        CompletableFuture<?> ready = work.startsWhilePaused() ? CompletableFuture.completedFuture(null) : resumed;
+        ready.thenCompose(_ -> work.start(attempt)).whenComplete((result, thrown) -> {
             if (thrown != null) {
                 attempt.fail(thrown);
             }
@@ -181,9 +217,9 @@ public final class Supervisor implements Watch {
             finish();
         } else if (failure == null) {
             recovered();
-            scope.schedule(work.pauseMillis(), () -> poll(0));
+            pollAfter(work.pauseMillis(), 0);
         } else {
-            scope.schedule(backOff(failure), () -> poll(0));
+            pollAfter(backOff(failure), 0);
         }
     }
 
@@ -226,19 +262,35 @@ public final class Supervisor implements Watch {
         }
     }
 
-    /** Stops the work permanently. The cause is null if the work was closed. */
-    void stop(@Nullable Throwable cause) {
+    /** Stops the work permanently because of a failure. */
+    private void stop(Throwable cause) {
+        stop(cause, false);
+    }
+
+    /** Stops the work because its owner is being closed. Unlike after a failure, the work can save its progress. */
+    void shutDown(PaxosException why) {
+        stop(why, true);
+    }
+
+    synchronized boolean isStopped() {
+        return isStopped;
+    }
+
+    /** Stops the work permanently. The cause is null if the work itself was closed. */
+    private void stop(@Nullable Throwable cause, boolean isClosed) {
         Attempt running;
         synchronized (this) {
             if (isStopped) {
                 return;
-            } else if (cause != null) {
+            } else if (cause != null && !isClosed) {
                 report("has stopped permanently: " + Failures.describeWithoutData(cause));
             }
             isStopped = true;
+            isOrderly = isClosed;
             stopCause = cause;
             running = current;
         }
+        work.onStopped();
         if (running != null) {
             running.end();
         }
@@ -253,7 +305,10 @@ public final class Supervisor implements Watch {
                     "{} has stopped permanently: {}",
                     name,
                     Failures.describe(cause));
-            scope.onFailed(cause);
+            Attempt term = scope.term();
+            if (term != null) { // The next term would start the failed work again.
+                term.supervisor().stop(cause);
+            }
             startThread(() -> stopped.completeExceptionally(cause));
         }
         if (running == null) {
@@ -261,29 +316,27 @@ public final class Supervisor implements Watch {
         }
     }
 
-    /** Cleans up, and completes the future on a thread on which the application's callbacks may block. */
+    /** Waits for the last writes, and completes the future on a thread on which callbacks may block. */
     private void finish() {
         Throwable cause;
+        boolean saves;
         synchronized (this) {
             cause = stopCause;
+            saves = isOrderly;
         }
-        Attempt.Body cleanup = cause == null ? work.cleanup() : null;
-        startThread(() -> {
-            try {
-                if (cleanup != null) {
-                    cleanup.run();
-                }
-            } catch (Exception e) {
-                LOG.info("{} could not clean up: {}", name, Failures.describe(Failures.unwrap(e)));
-                if (!scope.isTerm()) {
-                    ended.completeExceptionally(Failures.unwrap(e));
-                }
+        CompletableFuture.completedFuture(saves).thenCompose(work::finish).whenComplete((result, thrown) -> {
+            Throwable unsaved = thrown == null ? null : Failures.unwrap(thrown);
+            if (unsaved != null) {
+                LOG.info("{} could not save its progress: {}", name, Failures.describe(unsaved));
             }
-            if (cause == null) {
-                ended.complete(null);
-            } else {
-                ended.completeExceptionally(cause);
-            }
+            Throwable failure = cause != null || scope.term() != null ? cause : unsaved;
+            startThread(() -> {
+                if (failure == null) {
+                    ended.complete(null);
+                } else {
+                    ended.completeExceptionally(failure);
+                }
+            });
         });
     }
 
@@ -332,7 +385,7 @@ public final class Supervisor implements Watch {
     /** Stops the work without blocking, and removes its problem from the health. */
     @Override
     public void close() {
-        stop(null);
+        stop(null, true);
         synchronized (this) {
             if (problems != null) {
                 problems.remove(identity, this);

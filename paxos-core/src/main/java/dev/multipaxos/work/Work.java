@@ -1,7 +1,6 @@
 package dev.multipaxos.work;
 
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /** Background work that a {@link Supervisor} keeps running. No method blocks. */
 public interface Work {
@@ -29,8 +28,26 @@ public interface Work {
         return false;
     }
 
-    /** {@return the code to run after the work was closed and its last attempt has returned; null if there is none} */
-    default Attempt.@Nullable Body cleanup() {
-        return null;
+    /** {@return whether an attempt starts while its owner is paused} It must then use {@link Attempt#resumed}. */
+    default boolean startsWhilePaused() {
+        return false;
+    }
+
+    /** {@return whether the application's calls are waiting for the next attempt} The pauses are then short. */
+    default boolean isAwaited() {
+        return false;
+    }
+
+    /** Called as soon as the work has stopped permanently, perhaps before its last attempt has returned. */
+    default void onStopped() {}
+
+    /**
+     * Called after the last attempt has returned.
+     *
+     * @param isOrderly whether the work or its owner was closed, as opposed to a failure
+     * @return a future that completes when the last writes of the work have ended
+     */
+    default CompletableFuture<?> finish(boolean isOrderly) {
+        return CompletableFuture.completedFuture(null);
     }
 }

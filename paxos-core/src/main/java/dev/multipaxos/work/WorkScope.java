@@ -27,14 +27,22 @@ public interface WorkScope {
      */
     State check();
 
+    /** {@return the node, host or client that closes the work} */
+    WorkOwner owner();
+
     /** {@return where the member's health finds the work's problems; null on a client, and until the member starts} */
     default @Nullable WorkProblems problems() {
         return null;
     }
 
-    /** {@return the name of the group on a host; empty otherwise} */
+    /** {@return the name of the group; empty for a standalone cluster} */
     default String group() {
         return "";
+    }
+
+    /** {@return a value that is equal for all handles of one owner that reach the same group} */
+    default Object groupKey() {
+        return group();
     }
 
     /** {@return whether the calls go through a client} A client has no health, and follows moves by itself. */
@@ -42,21 +50,15 @@ public interface WorkScope {
         return false;
     }
 
-    /** {@return whether the work belongs to a leader's term} */
-    default boolean isTerm() {
-        return false;
+    /** {@return the run of leader work to whose term the work belongs; null if there is none} */
+    default @Nullable Attempt term() {
+        return null;
     }
 
-    /** {@return false once the work's term has ended} */
-    default boolean isActive() {
-        return true;
+    /** Closes the work when its term ends, or else when its owner is closed. */
+    default void adopt(Supervisor work) {
+        owner().adopt(work);
     }
-
-    /** Closes the work when its term ends, if it has a term. */
-    default void adopt(Supervisor work) {}
-
-    /** Called when the work has stopped permanently because of a failure. */
-    default void onFailed(Throwable cause) {}
 
     /** {@return what the work knows about cursors} All terms of a registration share one instance. */
     default KnownCursors knownCursors() {
@@ -76,8 +78,18 @@ public interface WorkScope {
     }
 
     /** {@return the scope of a client} The action throws a {@link PaxosException} once the client is useless. */
-    static WorkScope remote(Runnable checkUsable) {
+    static WorkScope remote(WorkOwner owner, String group, Runnable checkUsable) {
         return new WorkScope() {
+            @Override
+            public WorkOwner owner() {
+                return owner;
+            }
+
+            @Override
+            public String group() {
+                return group;
+            }
+
             @Override
             public State check() {
                 checkUsable.run();

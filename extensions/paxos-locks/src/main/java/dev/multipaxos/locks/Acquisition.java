@@ -5,6 +5,7 @@ import dev.multipaxos.Watch;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.locks.LockReply;
+import dev.multipaxos.work.WorkScope;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +27,7 @@ final class Acquisition {
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private final LockChannel channel;
+    private final WorkScope scope;
     private final LockSession session;
     private final StartupGuard guard;
     private final ClaimHandle claim;
@@ -38,7 +40,14 @@ final class Acquisition {
     // Why the caller does not have the lock yet; null if the reason is another holder.
     private @Nullable String obstacle = "the cluster has not responded";
 
-    Acquisition(LockChannel channel, LockSession session, StartupGuard guard, ClaimHandle claim, long timeoutNanos) {
+    Acquisition(
+            LockChannel channel,
+            WorkScope scope,
+            LockSession session,
+            StartupGuard guard,
+            ClaimHandle claim,
+            long timeoutNanos) {
+        this.scope = scope;
         this.channel = channel;
         this.session = session;
         this.guard = guard;
@@ -110,6 +119,7 @@ final class Acquisition {
                 if (!waits || !LockChannel.isTransient(cause)) {
                     throw cause instanceof RuntimeException unchecked ? unchecked : new CompletionException(cause);
                 }
+                scope.check(); // This throws if no retry can succeed, as on a client whose cluster was replaced.
                 warnOnce(cause.toString());
                 pause(RETRY_NANOS);
             }

@@ -4,6 +4,7 @@ import dev.multipaxos.GroupHandle;
 import dev.multipaxos.Watch;
 import dev.multipaxos.wire.locks.LockReply;
 import dev.multipaxos.work.Attempt;
+import dev.multipaxos.work.Failures;
 import dev.multipaxos.work.ScopedCarrier;
 import dev.multipaxos.work.Supervisor;
 import dev.multipaxos.work.Work;
@@ -51,19 +52,24 @@ final class HolderObserver implements Work {
 
     @Override
     public CompletableFuture<?> start(Attempt attempt) {
-        Watch watch = channel.watch(name, holder -> {
-            report(holder);
-            attempt.progressed();
-        });
+        Watch watch = channel.watch(name, holder -> attempt.callApplication(() -> report(attempt, holder)));
         attempt.onEnd(watch::close);
         return watch.ended();
     }
 
     /** A new attempt begins with the current holder, which the listener may already know. */
-    private void report(LockReply holder) {
-        if (holder.token() != reportedToken) {
-            listener.accept(Locks.holderOf(holder));
-            reportedToken = holder.token();
+    private void report(Attempt attempt, LockReply holder) {
+        if (!attempt.isActive()) {
+            return;
+        }
+        try {
+            if (holder.token() != reportedToken) {
+                listener.accept(Locks.holderOf(holder));
+                reportedToken = holder.token();
+            }
+            attempt.progressed();
+        } catch (Throwable thrown) {
+            attempt.fail(thrown instanceof Exception e ? new Failures.Retried("the listener failed", e) : thrown);
         }
     }
 }

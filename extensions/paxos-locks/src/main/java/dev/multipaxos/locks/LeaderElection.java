@@ -1,12 +1,15 @@
 package dev.multipaxos.locks;
 
 import dev.multipaxos.GroupHandle;
+import dev.multipaxos.util.Delays;
 import dev.multipaxos.work.Attempt;
 import dev.multipaxos.work.Failures;
 import dev.multipaxos.work.ScopedCarrier;
 import dev.multipaxos.work.Supervisor;
 import dev.multipaxos.work.Work;
+import dev.multipaxos.work.WorkOwner;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** A candidate that runs a task whenever it holds a lock. Create one with {@link Locks#elect}. Thread-safe. */
@@ -68,6 +71,7 @@ public final class LeaderElection implements AutoCloseable {
         private final Locks locks;
         private final String name;
         private final Task task;
+        private CompletableFuture<Boolean> released = CompletableFuture.completedFuture(true);
 
         Candidacy(Locks locks, String name, Task task) {
             this.locks = locks;
@@ -99,10 +103,19 @@ public final class LeaderElection implements AutoCloseable {
         public CompletableFuture<?> start(Attempt attempt) {
             attempt.interruptOnEnd();
             return attempt.run(() -> {
-                try (FencedLock lock = locks.acquire(name)) {
+                FencedLock lock = locks.acquire(name);
+                try {
                     lead(attempt, lock);
+                } finally {
+                    released = lock.release();
                 }
             });
+        }
+
+        /** The next leader need not wait for the lock's timeout if the release reaches the cluster. */
+        @Override
+        public CompletableFuture<?> finish(boolean isOrderly) {
+            return Delays.completeOnTimeout(released, false, WorkOwner.WRITE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
         }
 
         private void lead(Attempt attempt, FencedLock lock) {

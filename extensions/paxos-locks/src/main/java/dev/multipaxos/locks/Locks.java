@@ -11,6 +11,7 @@ import dev.multipaxos.wire.locks.Encoding;
 import dev.multipaxos.wire.locks.LockReply;
 import dev.multipaxos.wire.locks.LockRequest;
 import dev.multipaxos.wire.locks.LockRequest.Kind;
+import dev.multipaxos.work.ScopedCarrier;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -127,7 +128,8 @@ public final class Locks implements AutoCloseable {
     }
 
     /**
-     * Waits for a lock without a time limit, also through outages of the cluster.
+     * Waits for a lock without a time limit, also through outages of the cluster. The wait ends with a {@link
+     * PaxosException} if the handle is closed, or a client's cluster is replaced.
      *
      * @param name the lock's name
      * @return the lock
@@ -178,7 +180,7 @@ public final class Locks implements AutoCloseable {
                 cleanupNanos = session.nowNanos() + session.timeout().toNanos();
                 channel.removeAbandoned();
             }
-            return new Acquisition(channel, session, guard, claim, timeoutNanos);
+            return new Acquisition(channel, ScopedCarrier.scopeOf(group), session, guard, claim, timeoutNanos);
         }
     }
 
@@ -223,7 +225,7 @@ public final class Locks implements AutoCloseable {
      *
      * @param name the name of the lock or election
      * @param listener receives the holder, or empty if the lock is free. It runs on a thread of the {@link
-     *     GroupHandle}, and must not block
+     *     GroupHandle}, and must not block. If it throws, it receives the current holder again after a pause
      * @return the watch, which also ends when this instance is closed
      */
     public Watch observe(String name, Consumer<? super Optional<LockHolder>> listener) {

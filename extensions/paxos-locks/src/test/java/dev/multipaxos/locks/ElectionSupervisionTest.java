@@ -20,6 +20,7 @@ import dev.multipaxos.operator.Restoration;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
+import dev.multipaxos.wire.locks.LockRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -85,18 +86,43 @@ class ElectionSupervisionTest {
     }
 
     @Test
+    void closing_a_client_waits_for_its_leader_and_releases_the_lock() throws Exception {
+        try (PaxosNode<byte[], byte[]> node = node("node");
+                Locks others = locks(node)) {
+            PaxosClient<byte[], byte[]> client = PaxosClient.builder(LockStateMachine.CODEC, LockStateMachine.CODEC)
+                    .servers(address)
+                    .start();
+            try (Locks locks = locks(client);
+                    client) {
+                CountDownLatch leads = new CountDownLatch(1);
+                locks.elect("compactor", lock -> {
+                    leads.countDown();
+                    WAIT.lead(lock);
+                });
+                leads.await();
+            }
+
+            assertThat(others.holder("compactor").join()).isEmpty();
+        }
+    }
+
+    @Test
     @Tag("slow")
-    void the_election_and_the_subscription_of_a_client_end_when_the_cluster_is_restored() throws Exception {
+    void all_retries_of_a_client_end_when_the_cluster_is_restored() throws Exception {
         Path backup = data.resolve("backup.paxos");
         PaxosNode<byte[], byte[]> node = node("old");
         PaxosClient<byte[], byte[]> client = PaxosClient.builder(LockStateMachine.CODEC, LockStateMachine.CODEC)
                 .servers(address)
+                .deadline(Duration.ofSeconds(3))
                 .start();
         // The client is closed first, so that closing the locks does not wait for a release.
         try (Locks locks = locks(client);
                 client) {
             LeaderElection election = locks.elect("compactor", WAIT);
             Watch subscription = client.changeFeed().subscribe("index", changes -> {});
+            Watch observer = locks.observe("compactor", holder -> {});
+            Watch watch = client.watch(
+                    LockRequest.of(LockRequest.Kind.HOLDER, "compactor").encode(), holder -> {});
             await(election::isLeader);
             try (Operator operator = Operator.start(NettyTransport.tcp())) {
                 operator.withTimeouts(Cluster.LONG, Cluster.LONG)
@@ -110,6 +136,9 @@ class ElectionSupervisionTest {
 
             assertThatThrownBy(election.ended()::join).hasMessageContaining("create a new client");
             assertThatThrownBy(subscription.ended()::join).hasMessageContaining("create a new client");
+            assertThatThrownBy(observer.ended()::join).hasMessageContaining("create a new client");
+            assertThatThrownBy(watch.ended()::join).hasMessageContaining("create a new client");
+            assertThatThrownBy(() -> locks.acquire("printer")).hasMessageContaining("create a new client");
         } finally {
             node.close();
         }

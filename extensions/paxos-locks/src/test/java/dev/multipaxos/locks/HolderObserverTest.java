@@ -4,6 +4,7 @@ import static dev.multipaxos.fixtures.Cluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.multipaxos.GroupHandle;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.Membership;
 import dev.multipaxos.NodeHealth;
@@ -14,6 +15,7 @@ import dev.multipaxos.Watch;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.transport.netty.HostClient;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,6 +26,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that {@link Locks#observe} on a host follows its group. */
 @Timeout(300)
@@ -86,6 +90,34 @@ class HolderObserverTest {
                         .contains("the observer of lock 'a' in group \"jobs\" has stopped permanently");
             }
             assertThat(one.status().health().has(NodeHealth.Reason.WORK_FAILED)).isFalse();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false,false", "false,true", "true,false", "true,true"})
+    void a_listener_that_has_thrown_hears_of_the_same_holder_again(boolean isRemote, boolean isInMachine)
+            throws Exception {
+        String address = Ports.freeAddresses(1).getFirst();
+        try (PaxosHost host = host(1, Membership.of("1=" + address));
+                HostClient client = HostClient.builder().servers(address).start()) {
+            GroupHandle<byte[], byte[]> local = host.create(TYPE, "jobs").join();
+            var group = isRemote ? client.group("jobs", LockStateMachine.CODEC, LockStateMachine.CODEC) : local;
+            try (Locks locks = (isInMachine ? Locks.builder(group) : Locks.on(group))
+                    .sessionTimeout(Duration.ofMinutes(10))
+                    .startupDelay(Duration.ZERO)
+                    .start()) {
+                long token = locks.acquire("a").token();
+                List<Long> heard = new CopyOnWriteArrayList<>();
+                Watch observer = locks.observe("a", holder -> {
+                    heard.add(holder.orElseThrow().token());
+                    if (heard.size() == 1) {
+                        throw new IllegalStateException("no such host");
+                    }
+                });
+
+                await(() -> heard.size() > 1 || observer.ended().isDone());
+                assertThat(heard).containsExactly(token, token);
+            }
         }
     }
 

@@ -1,11 +1,11 @@
 package dev.multipaxos.spring;
 
+import dev.multipaxos.util.CallOrigin;
 import dev.multipaxos.util.OneLineLog;
 import java.time.Duration;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
 import org.springframework.context.ApplicationContext;
@@ -15,39 +15,58 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ContextClosedEvent;
 
 /**
- * Stops the delivery of a state machine's events before Spring destroys the first bean. The member outlives the beans
- * that use it, and a closed listener that threw from {@code apply} would stop it. Events from other sources still pass:
- * a feed's handler, for example, would otherwise acknowledge changes that no listener has seen. See decision 92.
- * Thread-safe.
+ * Ends the background work, and then the delivery of a state machine's events, before Spring destroys the first bean.
+ * The member outlives the beans that use it, and a closed listener that threw from {@code apply} would stop it. An
+ * event of background work is refused unless all beans exist, so that a feed's handler never acknowledges a change that
+ * a listener has missed. Other events always pass. See decision 92. Thread-safe.
  */
 final class ShutdownGate implements ApplicationContextAware, ApplicationListener<ContextClosedEvent>, SmartLifecycle {
     private static final OneLineLog LOG = OneLineLog.of(ShutdownGate.class);
-    private static final String STATE_MACHINE_CALLER = "dev.multipaxos.runtime.execution.";
     private static final Duration LISTENER_TIMEOUT = Duration.ofSeconds(30);
 
-    private final Set<Thread> publishers = ConcurrentHashMap.newKeySet();
+    private final BackgroundWork work;
+    private final Set<Thread> publishers = ConcurrentHashMap.newKeySet(); // the threads of state machines
     private volatile @Nullable ApplicationContext context;
+    // The thread that starts or closes the context, which may itself be background work; null while all beans exist.
+    private volatile @Nullable Thread lifecycleThread = Thread.currentThread();
     private volatile boolean isContextClosing;
     private volatile boolean isClosed;
+
+    ShutdownGate(BackgroundWork work) {
+        this.work = work;
+    }
+
+    /** Starts the background work, because all beans exist. */
+    void open() {
+        lifecycleThread = null;
+        work.start();
+    }
 
     /** {@return whether Spring has begun to destroy beans} */
     boolean isClosed() {
         return isClosed;
     }
 
-    /** Runs the delivery of an event, unless the gate is closed and a state machine has published the event. */
+    /** Runs the delivery of an event, or drops or refuses the event. */
     void pass(Runnable delivery) {
+        CallOrigin origin = CallOrigin.current();
         Thread thread = Thread.currentThread();
-        if (!publishers.add(thread)) { // A listener that is already running publishes this event.
-            delivery.run();
+        Thread lifecycle = lifecycleThread;
+        if (origin == CallOrigin.WORK && lifecycle != null && !lifecycle.equals(thread)) {
+            throw new IllegalStateException("background work has published a Spring event while the application is "
+                    + (isClosed ? "shutting down" : "starting")
+                    + ", so a listener could miss it. Declare the work's node, host or client as a bean; the starter"
+                    + " then runs the work only while all beans exist");
+        } else if (origin != CallOrigin.STATE_MACHINE || !publishers.add(thread)) {
+            delivery.run(); // A listener that is already running may publish further events.
             return;
         }
         try {
-            if (!isClosed || !runsStateMachine(thread)) {
+            if (!isClosed) {
                 delivery.run();
             }
         } catch (RuntimeException e) {
-            if (!isContextClosing || !runsStateMachine(thread)) {
+            if (!isContextClosing) {
                 throw e;
             }
             // The listener may use an executor or a connection that Spring has already stopped.
@@ -57,19 +76,16 @@ final class ShutdownGate implements ApplicationContextAware, ApplicationListener
         }
     }
 
-    private static boolean runsStateMachine(Thread thread) {
-        return Stream.of(thread.getStackTrace())
-                .anyMatch(frame -> frame.getClassName().startsWith(STATE_MACHINE_CALLER));
-    }
-
     private void close() throws InterruptedException {
         if (isClosed) {
             return;
         }
+        work.close();
         isClosed = true;
+        lifecycleThread = Thread.currentThread();
         long startNanos = System.nanoTime();
         for (Thread thread : Set.copyOf(publishers)) {
-            while (!thread.equals(Thread.currentThread()) && publishers.contains(thread) && runsStateMachine(thread)) {
+            while (!thread.equals(Thread.currentThread()) && publishers.contains(thread)) {
                 if (System.nanoTime() - startNanos > LISTENER_TIMEOUT.toNanos()) {
                     LOG.warn(
                             "an event listener still runs on thread {} after {} s; the shutdown continues",

@@ -2,11 +2,14 @@ package dev.multipaxos.spring;
 
 import dev.multipaxos.PaxosNode;
 import java.time.Duration;
+import java.util.function.Supplier;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 
 /** The contexts that the starter's tests run. */
 final class Applications {
@@ -17,7 +20,11 @@ final class Applications {
 
     /** {@return a cluster of one member, with a free port and a temporary directory} */
     static ApplicationContextRunner oneMember() {
-        return new ApplicationContextRunner()
+        return oneMember(AnnotationConfigApplicationContext::new);
+    }
+
+    static ApplicationContextRunner oneMember(Supplier<ConfigurableApplicationContext> contexts) {
+        return new ApplicationContextRunner(contexts)
                 .withConfiguration(AutoConfigurations.of(PaxosAutoConfiguration.class))
                 .withPropertyValues(
                         "multipaxos.id=1", "multipaxos.members=1=127.0.0.1:0", "multipaxos.timing.call-deadline=PT2M");

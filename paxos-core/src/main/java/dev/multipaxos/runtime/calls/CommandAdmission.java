@@ -50,12 +50,6 @@ public final class CommandAdmission<C> {
         this.node = settings.node();
         this.isHosted = isHosted;
         this.valueBytesMax = valueBytesMax;
-        if (machine == null && execution.hasMachineOf(AdmittingStateMachine.class)) {
-            LOG.warn(
-                    "node {} admits all commands: the wrapper {} must implement AdmittingStateMachine and forward admit",
-                    node,
-                    outermost.getClass().getName());
-        }
     }
 
     /** Sets the guard that commands must pass first. Must be called before the first command. */

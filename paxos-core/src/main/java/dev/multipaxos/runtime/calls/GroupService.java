@@ -23,11 +23,16 @@ public interface GroupService {
      * @param action the permission that an authorizer is asked for. The default permissions cover every service
      * @param isRead whether the member must be up to date first, as for a linearizable read
      * @param countsAsCall whether a client's request uses the budget of commands, and not that of watches
+     * @param usesReserve whether the application's request may exceed a full budget
      * @param server serves the request until the given deadline. Any thread may call it, and its future completes on
      *     any thread of the member. The future fails only if the member stops
      */
     record Request(
-            Action action, boolean isRead, boolean countsAsCall, LongFunction<CompletableFuture<Bytes>> server) {}
+            Action action,
+            boolean isRead,
+            boolean countsAsCall,
+            boolean usesReserve,
+            LongFunction<CompletableFuture<Bytes>> server) {}
 
     ServiceId id();
 

@@ -50,16 +50,6 @@ public final class ApplicationCode {
         return null;
     }
 
-    /** {@return whether a thread is in {@link System#exit}, which waits for the shutdown hooks and never returns} */
-    public static boolean isExiting(Thread thread) {
-        for (StackTraceElement frame : thread.getStackTrace()) {
-            if (frame.getClassName().equals("java.lang.Shutdown")) {
-                return true;
-            }
-        }
-        return false;
-    }
-
     /** {@return whether a thread's stack contains a method of the given class} */
     public static boolean isIn(Thread thread, Class<?> type) {
         for (StackTraceElement frame : thread.getStackTrace()) {

@@ -6,9 +6,11 @@ import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.ManagedStateMachine;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.StateMachineWrapper;
+import dev.multipaxos.StoreReporter;
 import dev.multipaxos.ViewStateMachine;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.service.RequestService;
+import dev.multipaxos.service.SimulatorWrapper;
 import dev.multipaxos.util.OneLineLog;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -17,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Looks through the wrappers and proxies around an application's state machine, so that adding one does not change
@@ -35,6 +38,29 @@ public final class MachineLayers {
             RequestService.class);
 
     private MachineLayers() {}
+
+    /**
+     * {@return why a wrapper would disable a feature of what it wraps; null if none would} A member looks for these
+     * interfaces only on the outermost layer. It finds {@code OrderedStateMachine}, which has no method, on any layer.
+     */
+    public static @Nullable String wrapperProblem(StateMachine<?, ?> machine) {
+        List<StateMachine<?, ?>> layers = of(machine);
+        for (int inner = layers.size() - 1; inner > 0; inner--) {
+            StateMachine<?, ?> wrapped = layers.get(inner);
+            StateMachine<?, ?> wrapper = layers.get(inner - 1);
+            List<String> missing = Stream.concat(CALLED.stream(), Stream.of(StoreReporter.class))
+                    .filter(type -> type.isInstance(wrapped) && !type.isInstance(wrapper))
+                    .map(Class::getSimpleName)
+                    .toList();
+            if (!missing.isEmpty() && !(wrapper instanceof SimulatorWrapper)) {
+                return "the wrapper " + wrapper.getClass().getName() + " lacks " + String.join(" and ", missing)
+                        + ", so the member would never call those methods of "
+                        + wrapped.getClass().getName()
+                        + ": implement the same interfaces in the wrapper, and forward their methods";
+            }
+        }
+        return null;
+    }
 
     /** {@return the state machine and all that it delegates to, outermost first} */
     @SuppressWarnings("ReferenceEquality") // A proxy may equal its target.

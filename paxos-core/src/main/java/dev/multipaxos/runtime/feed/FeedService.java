@@ -79,6 +79,7 @@ public final class FeedService implements GroupService {
                 Action.OPERATE,
                 true,
                 true,
+                usesReserve(request),
                 deadlineNanos -> serve(request, deadlineNanos).thenApply(FeedResponse::encode));
     }
 
@@ -102,8 +103,14 @@ public final class FeedService implements GroupService {
         open.failAll(stopReason);
     }
 
+    /** The commands that wait for a new cursor may fill the budget. */
+    private static boolean usesReserve(FeedRequest request) {
+        MetadataUpdate update = request.update();
+        return update != null && update.kind() == MetadataUpdate.Kind.OPEN_CURSOR;
+    }
+
     private CompletableFuture<FeedResponse> serve(FeedRequest request, long deadlineNanos) {
-        if (!parts.requestBudget().enter(1, 0)) {
+        if (!parts.requestBudget().enter(1, 0, usesReserve(request))) {
             return CompletableFuture.completedFuture(unavailable("too many calls are pending (Limits.pendingCalls)"));
         }
         FeedCall call = new FeedCall(request, deadlineNanos);

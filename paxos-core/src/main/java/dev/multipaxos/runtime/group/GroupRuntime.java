@@ -54,6 +54,7 @@ import dev.multipaxos.service.ClusterDisks;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.wire.ServiceId;
 import dev.multipaxos.wire.WireException;
+import dev.multipaxos.work.CommandHold;
 import dev.multipaxos.work.WorkProblems;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -137,25 +138,28 @@ public final class GroupRuntime<C, R> {
         return storeFiles;
     }
 
-    /** Implements {@link dev.multipaxos.PaxosNode#propose(Object, Duration)}. */
+    /** Proposes a command of the library or of a simulation, which waits for no subscription. */
     public CompletableFuture<R> propose(C command, Duration deadline) {
-        return propose(command, deadline, null);
+        return propose(command, deadline, null, null);
     }
 
     /**
      * Implements {@link dev.multipaxos.PaxosNode#propose(Object, Bookmark, Duration)}.
      *
      * @param bookmark the bookmark to advance to the command's slot; may be null
+     * @param hold the result of {@link dev.multipaxos.work.WorkOwner#holdOf}
      */
-    public CompletableFuture<R> propose(C command, Duration deadline, @Nullable Bookmark bookmark) {
-        return propose(command, deadline, bookmark, 0);
+    public CompletableFuture<R> propose(
+            C command, Duration deadline, @Nullable Bookmark bookmark, @Nullable CommandHold hold) {
+        return propose(command, deadline, bookmark, hold, 0);
     }
 
     /**
      * Proposes a command that may be submitted only during one term of this member's leadership. {@code term} is the
      * fencing token of that term, or 0 to allow any leader.
      */
-    CompletableFuture<R> propose(C command, Duration deadline, @Nullable Bookmark bookmark, long term) {
+    CompletableFuture<R> propose(
+            C command, Duration deadline, @Nullable Bookmark bookmark, @Nullable CommandHold hold, long term) {
         long deadlineNanos = deadline(deadline);
         Bytes payload;
         VersionRequirement requirement;
@@ -179,7 +183,18 @@ public final class GroupRuntime<C, R> {
         call.require(requirement);
         call.useCallbacks(callbacks);
         call.measureBy(meters);
-        return refuseUnless(mailbox.addProposal(call), call);
+        return hold != null && !isPriority && isHeld(call, hold)
+                ? call.future()
+                : refuseUnless(mailbox.addProposal(call), call);
+    }
+
+    private boolean isHeld(ProposeCall<R> call, CommandHold hold) {
+        Runnable submit = () -> {
+            if (!mailbox.addProposal(call)) {
+                call.fail(closingReason().exception(false));
+            }
+        };
+        return hold.offer(call.deadlineNanos() - time.nanoTime(), submit, call::fail);
     }
 
     /**
@@ -207,8 +222,13 @@ public final class GroupRuntime<C, R> {
             Freshness freshness, Function<StateMachine.Context, T> query, Duration deadline) {
         Objects.requireNonNull(freshness, "freshness");
         Objects.requireNonNull(query, "query");
+        return read(freshness, query, deadline, PriorityCalls.isActive());
+    }
+
+    private <T> CompletableFuture<T> read(
+            Freshness freshness, Function<StateMachine.Context, T> query, Duration deadline, boolean usesReserve) {
         long deadlineNanos = deadline(deadline);
-        if (!requestBudget.enter(1, 0, PriorityCalls.isActive())) {
+        if (!requestBudget.enter(1, 0, usesReserve)) {
             return refused(overloaded());
         }
         ReadCall<T> call = new ReadCall<>(requestBudget, freshness, query, deadlineNanos);
@@ -243,7 +263,7 @@ public final class GroupRuntime<C, R> {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
         CompletableFuture<?> current = request.isRead()
-                ? read(Freshness.of(Consistency.LINEARIZABLE), at -> true, deadline)
+                ? read(Freshness.of(Consistency.LINEARIZABLE), at -> true, deadline, request.usesReserve())
                 : CompletableFuture.completedFuture(true);
         return current.thenCompose(ready -> request.server().apply(deadlineNanos))
                 .whenCompleteAsync((response, failure) -> {}, callbacks::execute);
@@ -493,8 +513,7 @@ public final class GroupRuntime<C, R> {
 
     private <T> CompletableFuture<T> refuseUnless(boolean isQueued, Call<T> call) {
         if (!isQueued) {
-            StopReason why = ending.get();
-            call.refuse((why == null ? new StopReason(settings.node(), null) : why).exception(false));
+            call.refuse(closingReason().exception(false));
         }
         return call.future();
     }
@@ -594,6 +613,12 @@ public final class GroupRuntime<C, R> {
     /** {@return why the member stops; null while it is running} */
     public @Nullable StopReason stopReason() {
         return ending.get();
+    }
+
+    /** {@return why the member stops, given that it is being closed} */
+    public StopReason closingReason() {
+        StopReason why = ending.get();
+        return why == null ? new StopReason(node, null) : why;
     }
 
     /** Fails all pending calls, and rejects new calls. Event loop only; no turn may follow. */

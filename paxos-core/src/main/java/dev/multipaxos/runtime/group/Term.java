@@ -11,6 +11,7 @@ import dev.multipaxos.work.Attempt;
 import dev.multipaxos.work.KnownCursors;
 import dev.multipaxos.work.ScopedCarrier;
 import dev.multipaxos.work.Supervisor;
+import dev.multipaxos.work.WorkOwner;
 import dev.multipaxos.work.WorkProblems;
 import dev.multipaxos.work.WorkScope;
 import java.time.Duration;
@@ -62,7 +63,7 @@ final class Term<C, R> implements LeaderTerm<C, R> {
         replica.callbacks()
                 .execute(() -> feedCalls.abort(
                         new PaxosException.OutcomeUnknown("the leader term ended while the request was pending")));
-        ended.complete(null);
+        attempt.callApplication(() -> ended.complete(null));
         CompletableFuture.allOf(children.stream().map(Supervisor::ended).toArray(CompletableFuture<?>[]::new))
                 .whenComplete((nothing, failure) -> finished.complete(null));
     }
@@ -118,7 +119,9 @@ final class Term<C, R> implements LeaderTerm<C, R> {
     }
 
     private CompletableFuture<R> submit(C command, @Nullable Bookmark seen, Duration deadline) {
-        return isActive() ? replica.propose(command, deadline, seen, token) : refused("command");
+        return isActive()
+                ? replica.propose(command, deadline, seen, parent.owner().holdOf(parent.groupKey()), token)
+                : refused("command");
     }
 
     private <T> CompletableFuture<T> refused(String what) {
@@ -145,19 +148,18 @@ final class Term<C, R> implements LeaderTerm<C, R> {
         }
 
         @Override
-        public boolean isTerm() {
-            return true;
+        public Object groupKey() {
+            return parent.groupKey();
         }
 
         @Override
-        public boolean isActive() {
-            return attempt.isActive();
+        public WorkOwner owner() {
+            return parent.owner();
         }
 
-        /** Stops the registration too, because its next term would start the failed work again. */
         @Override
-        public void onFailed(Throwable cause) {
-            attempt.failPermanently(cause);
+        public Attempt term() {
+            return attempt;
         }
 
         @Override

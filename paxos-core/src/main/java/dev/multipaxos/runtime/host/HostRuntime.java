@@ -56,6 +56,7 @@ import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.CatalogCommand.CatalogResult;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.HostEntry;
+import dev.multipaxos.work.WorkOwner;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -344,18 +345,25 @@ public final class HostRuntime {
      * Implements {@link dev.multipaxos.PaxosHost#close}. The host's own threads cannot wait for the shutdown, so if one
      * of them calls this method, a new thread is started to do the waiting.
      */
-    public void close() {
+    public void close(WorkOwner work) {
         boolean mayWait = !threads.isJob() && !(sharesThread && loop.isOnThread());
+        work.close(catalogNode().closingReason().exception(false));
+        long leftNanos = mayWait ? work.await() : 0;
         if (mayWait && threads.isStarted()) {
             repairBeforeClose();
         }
         loop.guard().finish();
         loop.stop(null);
         if (mayWait) {
-            threads.release(threads.awaitEnd(), this::release);
+            threads.release(threads.awaitEnd(leftNanos), this::release);
         } else if (!closing.getAndSet(true)) {
-            threads.forCallbacks("close").newThread(this::close).start();
+            threads.forCallbacks("close").newThread(() -> close(work)).start();
         }
+    }
+
+    /** Closes a host that has no background work. */
+    public void close() {
+        close(new WorkOwner());
     }
 
     private void repairBeforeClose() {

@@ -9,6 +9,7 @@ import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.startup.DeferredRuntime;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.work.WorkOwner;
 import dev.multipaxos.work.WorkProblems;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -93,9 +94,24 @@ public final class HostedScope<S extends StateMachine<C, R>, C, R> implements Re
     }
 
     @Override
+    public WorkOwner owner() {
+        return host.work();
+    }
+
+    @Override
     public @Nullable WorkProblems problems() {
         HostRuntime started = host.get();
         return started == null ? null : started.catalogNode().workProblems();
+    }
+
+    @Override
+    public Object groupKey() {
+        return keyOf(type, name);
+    }
+
+    /** {@return the {@link #groupKey} of a group} Work on a handle of another type never reaches that group. */
+    public static Object keyOf(GroupType<?, ?, ?> type, String name) {
+        return List.of(type.name(), name);
     }
 
     @Override

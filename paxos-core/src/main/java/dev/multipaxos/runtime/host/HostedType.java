@@ -121,7 +121,10 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
         } finally {
             InterruptFlag.clear();
         }
-        if (!made.isNew(MachineLayers.withoutProxy(machine))) {
+        String wrapperProblem = MachineLayers.wrapperProblem(machine);
+        if (wrapperProblem != null) {
+            throw new IllegalStateException(wrapperProblem);
+        } else if (!made.isNew(MachineLayers.withoutProxy(machine))) {
             throw new IllegalStateException("the factory of " + type
                     + " returned the same state machine twice, and that instance still holds its earlier"
                     + " state: the factory must create a new one each time. Use read(…) to inspect the state");

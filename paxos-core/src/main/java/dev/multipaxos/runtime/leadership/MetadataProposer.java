@@ -58,7 +58,7 @@ public final class MetadataProposer {
 
     /** {@return the last assigned node id after the update} The future completes on any thread of the node. */
     public CompletableFuture<Integer> propose(MetadataUpdate update, long deadlineNanos) {
-        if (!requestBudget.enter(1, 0)) {
+        if (!requestBudget.enter(1, 0, update.kind() == MetadataUpdate.Kind.OPEN_CURSOR)) {
             return CompletableFuture.failedFuture(
                     new PaxosException.Overloaded("too many calls are pending (Limits.pendingCalls); try again later"));
         }

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.loop;
 
 import dev.multipaxos.runtime.memory.OutOfMemoryGuard;
+import dev.multipaxos.util.CallOrigin;
 import java.util.function.Consumer;
 
 /**
@@ -43,6 +44,10 @@ public final class NodeThread extends Thread {
 
     @Override
     public void run() {
+        (runsApplicationCode() ? CallOrigin.STATE_MACHINE : CallOrigin.LISTENER).run(this::runJob);
+    }
+
+    private void runJob() {
         try {
             boolean more = true;
             while (more) {

@@ -36,6 +36,7 @@ import dev.multipaxos.spi.Transport;
 import dev.multipaxos.util.Delays;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.work.WorkOwner;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -310,19 +311,27 @@ public final class NodeRuntime<C, R> {
      * Implements {@link dev.multipaxos.PaxosNode#close}. The node's own threads cannot wait for the shutdown, because
      * they take part in it. If one of them calls this method, a new thread is started to finish closing the node.
      */
-    public void close() {
-        if (!threads.isJob() && !loop.isOnThread()) {
+    public void close(WorkOwner work) {
+        boolean mayWait = !threads.isJob() && !loop.isOnThread();
+        work.close(group.closingReason().exception(false));
+        long leftNanos = mayWait ? work.await() : 0;
+        if (mayWait) {
             repairBeforeClose();
             transferBeforeClose();
         }
         guard.finish();
         group.beginStop(null);
         loop.finish();
-        if (!threads.isJob() && !loop.isOnThread()) {
-            threads.release(threads.awaitEnd(), this::release);
+        if (mayWait) {
+            threads.release(threads.awaitEnd(leftNanos), this::release);
         } else if (!closing.getAndSet(true)) {
-            threads.forCallbacks("close").newThread(this::close).start();
+            threads.forCallbacks("close").newThread(() -> close(work)).start();
         }
+    }
+
+    /** Closes a node that has no background work. */
+    public void close() {
+        close(new WorkOwner());
     }
 
     private void repairBeforeClose() {

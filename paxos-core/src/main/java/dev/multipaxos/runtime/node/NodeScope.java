@@ -4,6 +4,7 @@ import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.group.ReplicaScope;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.startup.DeferredRuntime;
+import dev.multipaxos.work.WorkOwner;
 import dev.multipaxos.work.WorkProblems;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,11 @@ public record NodeScope<C, R>(DeferredRuntime<NodeRuntime<C, R>> node) implement
     public @Nullable GroupRuntime<C, R> replica() {
         NodeRuntime<C, R> started = node.get();
         return started == null ? null : started.group();
+    }
+
+    @Override
+    public WorkOwner owner() {
+        return node.work();
     }
 
     @Override

@@ -21,6 +21,7 @@ import dev.multipaxos.runtime.startup.StartCheck;
 import dev.multipaxos.runtime.store.Resources;
 import dev.multipaxos.util.AddressParts;
 import dev.multipaxos.util.ApplicationFailure;
+import dev.multipaxos.util.CallOrigin;
 import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.stored.ProtocolBuffers;
@@ -101,11 +102,12 @@ public final class NodeStart {
             MemberStart start = MemberStart.of(settings);
             int commandBytesMax = start.bootstrap().record().valueBytesMax();
             hasRuntime = true;
-            NodeRuntime<C, R> node = new NodeRuntime<>(
-                    settings,
+            NodeSettings<C, R> completed = settings;
+            NodeRuntime<C, R> node = CallOrigin.STATE_MACHINE.call(() -> new NodeRuntime<>(
+                    completed,
                     start,
                     Wiring.DIRECT,
-                    new GroupStart.Progress<>(executed, execution -> link.attach(execution, commandBytesMax)));
+                    new GroupStart.Progress<>(executed, execution -> link.attach(execution, commandBytesMax))));
             run(settings, check, node, executed, link);
             machine.runs(node.group());
             runs = true;

@@ -2,7 +2,9 @@ package dev.multipaxos.runtime.node;
 
 import dev.multipaxos.runtime.execution.ApplicationCode;
 import dev.multipaxos.runtime.loop.NodeThread;
+import dev.multipaxos.util.CallOrigin;
 import dev.multipaxos.util.OneLineLog;
+import dev.multipaxos.util.Threads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -19,9 +21,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeThreads {
     private static final OneLineLog LOG = OneLineLog.of(NodeThreads.class);
-
-    /** The maximum total time for which application code can delay the shutdown of a node. */
-    static final long SHUTDOWN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final long POLL_MILLIS = 50;
 
@@ -71,7 +70,7 @@ public final class NodeThreads {
     /** {@return a factory for threads that run application callbacks} */
     public ThreadFactory forCallbacks(String name) {
         return work -> {
-            Thread thread = new Thread(work, "paxos-" + node + "-" + name);
+            Thread thread = new Thread(() -> CallOrigin.LISTENER.run(work), "paxos-" + node + "-" + name);
             prepare(thread);
             applications.removeIf(other -> other.getState() == Thread.State.TERMINATED);
             applications.add(thread);
@@ -97,15 +96,17 @@ public final class NodeThreads {
     /**
      * Waits until all threads except the calling one have ended.
      *
+     * @param timeoutNanos how long to wait for application code
      * @return the threads that are still running application code
      */
-    public List<Thread> awaitEnd() {
+    public List<Thread> awaitEnd(long timeoutNanos) {
         Thread self = Thread.currentThread();
         closing.add(self);
         List<Thread> left = new ArrayList<>();
         boolean interrupted = false;
         try {
             ShutdownWaitBudget shutdownWaitBudget = new ShutdownWaitBudget();
+            shutdownWaitBudget.nanos = timeoutNanos;
             for (Thread thread : jobs) {
                 interrupted |= join(thread, shutdownWaitBudget, left);
             }
@@ -137,7 +138,7 @@ public final class NodeThreads {
 
     /** The remaining time to wait for application code. */
     private static final class ShutdownWaitBudget {
-        private long nanos = SHUTDOWN_TIMEOUT_NANOS;
+        private long nanos;
     }
 
     /** {@return whether the calling thread was interrupted meanwhile} */
@@ -159,7 +160,7 @@ public final class NodeThreads {
                 interrupted = true;
             }
             long now = System.nanoTime();
-            if (ApplicationCode.isExiting(thread)) {
+            if (Threads.isExiting(thread)) {
                 left.add(thread);
                 break;
             }

@@ -3,6 +3,7 @@ package dev.multipaxos.runtime.node;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.util.OneLineLog;
+import dev.multipaxos.work.WorkOwner;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -28,7 +29,7 @@ public final class RepairBeforeClose {
         boolean wasInterrupted = false;
         long startNanos = System.nanoTime();
         while (isRunning.getAsBoolean() && (!isChecked.get() || isRepairing.getAsBoolean())) {
-            if (System.nanoTime() - startNanos > NodeThreads.SHUTDOWN_TIMEOUT_NANOS) {
+            if (System.nanoTime() - startNanos > WorkOwner.CLOSE_TIMEOUT.toNanos()) {
                 LOG.warn("the member closes before it has checked and repaired its files. If files are lost, keep the"
                         + " other members running until this one has started again");
                 break;

@@ -2,6 +2,8 @@ package dev.multipaxos.runtime.startup;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.runtime.loop.StopReason;
+import dev.multipaxos.util.CallOrigin;
+import dev.multipaxos.work.WorkOwner;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -24,12 +26,18 @@ public final class DeferredRuntime<T> {
 
     private final int callsMax;
     private final ArrayDeque<Waiter<T>> waiters = new ArrayDeque<>(0); // guarded by this
+    private final WorkOwner work = new WorkOwner();
     private volatile @Nullable T runtime;
     private volatile @Nullable T open; // the runtime, once no earlier call is waiting
     private volatile @Nullable StopReason stopReason; // set if there will never be a runtime
 
     DeferredRuntime(int callsMax) {
         this.callsMax = callsMax;
+    }
+
+    /** {@return the application's background work, which may be registered before the runtime exists} */
+    public WorkOwner work() {
+        return work;
     }
 
     /** {@return the runtime; null if it does not exist} */
@@ -165,6 +173,6 @@ public final class DeferredRuntime<T> {
 
     /** Runs application code on a thread of its own, because that code may block or close the node. */
     static void runCallbacks(Runnable callbacks) {
-        new Thread(callbacks, "paxos-start-callbacks").start();
+        new Thread(() -> CallOrigin.LISTENER.run(callbacks), "paxos-start-callbacks").start();
     }
 }

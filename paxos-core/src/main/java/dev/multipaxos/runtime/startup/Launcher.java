@@ -7,13 +7,16 @@ import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.loop.InterruptFlag;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.util.CallOrigin;
 import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.stored.ProtocolBuffers;
+import dev.multipaxos.work.WorkOwner;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -82,7 +85,8 @@ public final class Launcher<T> {
             return of(steps.start().apply(settings.options()));
         }
         Launcher<T> launcher = new Launcher<>(settings.options().limits.pendingCalls(), discovery);
-        Thread thread = new Thread(() -> launcher.run(settings.kind(), discovery, steps), "paxos-start");
+        Thread thread = new Thread(
+                () -> CallOrigin.LISTENER.run(() -> launcher.run(settings.kind(), discovery, steps)), "paxos-start");
         thread.setDaemon(false);
         thread.start();
         return launcher;
@@ -165,12 +169,14 @@ public final class Launcher<T> {
     }
 
     /** Ends the discovery, waits for a start that is in progress, and closes the runtime if there is one. */
-    public void close(Consumer<T> closeRuntime) {
+    public void close(BiConsumer<T, WorkOwner> closeRuntime) {
         isCancelled = true;
         decided.join();
         T started = runtime.get();
         if (started != null) {
-            closeRuntime.accept(started);
+            closeRuntime.accept(started, runtime.work());
+        } else {
+            runtime.work().close(unavailable());
         }
     }
 }

@@ -75,14 +75,7 @@ final class StoreCheck {
         if (settings.stateMachine() instanceof DurableStateMachine<?, ?> durable) {
             recorded.put(RecordedStores.NODE, durable.storeDirectory());
         } else if (recorded.has(RecordedStores.NODE) && !execution.isWitness()) {
-            throw recorded.forgotten(
-                    RecordedStores.NODE,
-                    "start the node with its DurableStateMachine again"
-                            + (execution.hasMachineOf(DurableStateMachine.class)
-                                    ? ", or let the wrapper or proxy "
-                                            + settings.stateMachine().getClass().getName()
-                                            + " implement the same interfaces"
-                                    : ""));
+            throw recorded.forgotten(RecordedStores.NODE, "start the node with its DurableStateMachine again");
         }
         this.storeSlot = opened == DurableStateMachine.EXISTING_DATA ? 1 : Math.max(0, opened);
         this.storeMillis = execution.logTimeMillis();

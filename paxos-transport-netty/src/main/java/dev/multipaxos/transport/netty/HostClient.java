@@ -93,8 +93,9 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * Closes the client like {@link PaxosClient#close}: fails the pending calls, spends up to half a second closing the
-     * sessions, closes the connections and joins all threads. Calling this method again has no effect.
+     * Closes the client like {@link PaxosClient#close}: closes its background work and waits for it, fails the pending
+     * calls, spends up to half a second closing the sessions, closes the connections and joins all threads. Calling
+     * this method again has no effect.
      */
     @Override
     public void close() {

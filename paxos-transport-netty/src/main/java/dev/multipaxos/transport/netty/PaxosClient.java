@@ -167,9 +167,12 @@ public final class PaxosClient<C, R extends @Nullable Object> implements RemoteG
      * Closes the client: fails the pending calls, spends up to half a second closing the session on the cluster, closes
      * the connection and joins all threads. Calling this method again has no effect.
      *
-     * <p>This method waits up to 10 s for running callbacks. If a callback is still running then, the method logs where
-     * the callback is blocked. When called from one of the client's callbacks, this method only starts the shutdown,
-     * and another thread completes it.
+     * <p>The client first closes its subscriptions, elections and lock observers, and stays usable until they have
+     * returned. Subscriptions then have one second to save their positions.
+     *
+     * <p>This method waits up to 10 s in total for that work and for running callbacks. It then logs where the code is
+     * blocked. When called from a callback of one of the client's futures or watches, this method only starts the
+     * shutdown, and another thread completes it.
      */
     @Override
     public void close() {

@@ -6,10 +6,10 @@ import dev.multipaxos.OrderedStateMachine;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
-import dev.multipaxos.StateMachineWrapper;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.execution.LogEvents;
 import dev.multipaxos.runtime.execution.MachineLayers;
+import dev.multipaxos.service.SimulatorWrapper;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * of the state machine from it, and later replaces the state machine with that copy. This exposes any state that the
  * snapshot omits.
  */
-final class CheckedMachine<C, R extends @Nullable Object> implements StateMachine<Bytes, Bytes>, StateMachineWrapper {
+final class CheckedMachine<C, R extends @Nullable Object> implements StateMachine<Bytes, Bytes>, SimulatorWrapper {
 
     /** The node id of a copy that {@link UpgradeCheck} runs outside the cluster. */
     static final int NO_NODE = 0;
@@ -87,6 +87,10 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
         this.node = node;
         this.incarnation = incarnation;
         this.inner = files == null ? workload.machine() : workload.machine(files.next(node, incarnation));
+        String wrapperProblem = MachineLayers.wrapperProblem(inner);
+        if (wrapperProblem != null) {
+            throw new AssertionError("a member would not start: " + wrapperProblem);
+        }
         this.usesEvents = LogEvents.uses(inner);
         this.store = files != null && inner instanceof DurableStateMachine<C, R> durable
                 ? new CheckedStore(workload, durable, files, random.split(), this::describeNode)

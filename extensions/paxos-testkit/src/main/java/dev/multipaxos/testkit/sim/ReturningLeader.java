@@ -9,6 +9,7 @@ import dev.multipaxos.core.Ballot;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.group.LeaderWork;
 import dev.multipaxos.runtime.group.ReplicaScope;
+import dev.multipaxos.work.WorkOwner;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
@@ -128,6 +129,13 @@ final class ReturningLeader {
 
     /** Runs the threads and timers of the leader work as events. */
     private final class Scope implements ReplicaScope<Bytes, Bytes> {
+        private final WorkOwner owner = new WorkOwner();
+
+        @Override
+        public WorkOwner owner() {
+            return owner;
+        }
+
         private final GroupRuntime<Bytes, Bytes> replica;
 
         Scope(GroupRuntime<Bytes, Bytes> replica) {

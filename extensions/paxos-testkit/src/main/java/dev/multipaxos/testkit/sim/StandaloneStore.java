@@ -4,8 +4,8 @@ import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.DurableStateMachine.Entry;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
-import dev.multipaxos.StateMachineWrapper;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.service.SimulatorWrapper;
 import java.io.ByteArrayInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * they would use a non-durable state machine. Before the wrapper installs a snapshot, it simulates a restart of the
  * process. Often it simulates another restart during the install.
  */
-final class StandaloneStore<C, R extends @Nullable Object> implements StateMachine<C, R>, StateMachineWrapper {
+final class StandaloneStore<C, R extends @Nullable Object> implements StateMachine<C, R>, SimulatorWrapper {
 
     private static final String WHO = "a standalone copy of the state machine";
     private static final int READS_MAX = 8; // the maximum number of reads from a snapshot before the injected crash

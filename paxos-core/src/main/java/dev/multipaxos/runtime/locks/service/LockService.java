@@ -79,6 +79,7 @@ public final class LockService implements GroupService {
                 isCommand ? Action.PROPOSE : Action.READ,
                 !isCommand,
                 false,
+                false,
                 deadlineNanos -> call == null // The request is from a later version.
                         ? CompletableFuture.completedFuture(LockResponse.NOT_ENABLED.encode())
                         : serve(call, deadlineNanos).thenApply(LockResponse::encode));

@@ -44,7 +44,7 @@ public final class CallRouter {
 
     /** Any thread may call this method. */
     boolean isClusterReplaced() {
-        return ordinary.foreignServers().isClusterReplaced();
+        return connector.foreignServers().isClusterReplaced();
     }
 
     /** Queues a call; {@link #flush} sends it. */

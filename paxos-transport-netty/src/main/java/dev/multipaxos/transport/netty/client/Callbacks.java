@@ -180,9 +180,10 @@ public final class Callbacks {
      * Waits for the event loop and the callback threads to terminate. Must not be called from any of these threads.
      *
      * @param endLoop shuts down the event loop and waits for its termination
+     * @param timeoutNanos how long to wait for application code
      */
-    void close(Runnable endLoop) {
-        ClientShutdown end = new ClientShutdown();
+    void close(Runnable endLoop, long timeoutNanos) {
+        ClientShutdown end = new ClientShutdown(timeoutNanos);
         Thread closing = new Thread(endLoop, "paxos-client-close"); // endLoop may never return
         closing.setDaemon(true);
         closing.start();

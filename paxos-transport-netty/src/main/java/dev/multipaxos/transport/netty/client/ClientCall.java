@@ -82,7 +82,7 @@ public final class ClientCall<R> extends PendingCall<R> implements RemoteCall {
     /** Keeps that connection open; null unless the member has reported the attempt as running. */
     private @Nullable ConnectionPin runningPin;
 
-    private boolean hasCausedStop;
+    private boolean isFailureFinal;
     private final Codec<R> results;
 
     private final Delivery delivery = new Delivery();
@@ -115,9 +115,14 @@ public final class ClientCall<R> extends PendingCall<R> implements RemoteCall {
         return request.freshness() == null;
     }
 
-    /** {@return whether a member has named this query as the cause of its stop} */
-    boolean hasCausedStop() {
-        return hasCausedStop;
+    /** Fails a query that a watch must not repeat. */
+    void failFinally(PaxosException why) {
+        isFailureFinal = true;
+        fail(why);
+    }
+
+    boolean isFailureFinal() {
+        return isFailureFinal;
     }
 
     boolean prefersNearest() {
@@ -247,9 +252,9 @@ public final class ClientCall<R> extends PendingCall<R> implements RemoteCall {
             fail(new PaxosException.Overloaded(
                     "the member is overloaded (Limits.pendingCalls, Limits.memoryBytes); try again later"));
         } else if (response.hasCausedStop()) {
-            hasCausedStop = true;
-            fail(new PaxosException.QueryFailed("the query has stopped the member that ran it, and was not sent to"
-                    + " another. Find the cause in that member's log before you repeat the query"));
+            failFinally(
+                    new PaxosException.QueryFailed("the query has stopped the member that ran it, and was not sent to"
+                            + " another. Find the cause in that member's log before you repeat the query"));
         }
         return hasEnded();
     }

@@ -55,7 +55,6 @@ public final class ClientRuntime {
 
     private final Connector connector;
     private final Callbacks callbacks;
-    private final ForeignServers foreignServers;
     private final BiFunction<Connector, ClientRuntime, Cluster> clusterFactory;
     private final Cluster cluster;
 
@@ -104,13 +103,7 @@ public final class ClientRuntime {
         this.connector = connector;
         this.callbacks = callbacks;
         this.waitCheckNanos = connector.nanoTime();
-        this.foreignServers = new ForeignServers(connector.settings().servers());
         this.cluster = cluster.apply(connector, this);
-    }
-
-    /** Any thread may call this method. */
-    ForeignServers foreignServers() {
-        return foreignServers;
     }
 
     public void start() {

@@ -2,6 +2,7 @@ package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.util.GuardedFuture;
 import dev.multipaxos.util.OneLineLog;
+import dev.multipaxos.util.Threads;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -26,7 +27,12 @@ final class ClientShutdown {
     private static final List<String> NOT_THE_APPLICATION = List.of(
             "java.", "jdk.", "sun.", "io.netty.", "dev.multipaxos.transport.netty.", GuardedFuture.class.getName());
 
-    private long remainingNanos = TimeUnit.SECONDS.toNanos(10);
+    private long remainingNanos;
+
+    /** Creates a shutdown that waits at most the given time for application code. */
+    ClientShutdown(long timeoutNanos) {
+        remainingNanos = timeoutNanos;
+    }
 
     /**
      * Waits until a thread has terminated.
@@ -39,7 +45,7 @@ final class ClientShutdown {
         boolean interrupted = false;
         long startNanos = System.nanoTime();
         long looked = startNanos;
-        while (thread.getState() != Thread.State.TERMINATED && !isExiting(called) && remainingNanos > 0) {
+        while (thread.getState() != Thread.State.TERMINATED && !Threads.isExiting(called)) {
             if (thread.getState() == Thread.State.NEW) {
                 if (System.nanoTime() - startNanos > START_NANOS) {
                     break;
@@ -47,7 +53,7 @@ final class ClientShutdown {
                 LockSupport.parkNanos(1_000_000);
             }
             try {
-                thread.join(POLL_MILLIS);
+                thread.join(remainingNanos > 0 ? POLL_MILLIS : 1); // There may be many threads to wait for.
             } catch (InterruptedException e) {
                 interrupted = true; // the interrupt status is restored at the end
             }
@@ -61,6 +67,7 @@ final class ClientShutdown {
                                     + " the application's code at {}",
                             called.getName(),
                             where);
+                    break;
                 }
             }
             looked = now;
@@ -68,15 +75,6 @@ final class ClientShutdown {
         if (interrupted) {
             Thread.currentThread().interrupt();
         }
-    }
-
-    private static boolean isExiting(Thread thread) {
-        for (StackTraceElement frame : thread.getStackTrace()) {
-            if (frame.getClassName().equals("java.lang.Shutdown")) {
-                return true;
-            }
-        }
-        return false;
     }
 
     private static @Nullable StackTraceElement application(Thread thread) {

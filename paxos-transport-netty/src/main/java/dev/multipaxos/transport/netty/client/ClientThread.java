@@ -8,6 +8,8 @@ import dev.multipaxos.transport.netty.io.EventLoops;
 import dev.multipaxos.transport.netty.io.Resolver;
 import dev.multipaxos.transport.netty.tls.TlsContext;
 import dev.multipaxos.util.OneLineLog;
+import dev.multipaxos.work.CommandHold;
+import dev.multipaxos.work.WorkOwner;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.Set;
@@ -19,6 +21,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import org.slf4j.event.Level;
 
 /**
@@ -42,6 +45,7 @@ public final class ClientThread {
     private final Queue<PendingCall<?>> submitted = new ConcurrentLinkedQueue<>();
     private final Set<ClientWatch<?>> watches = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean flushPending = new AtomicBoolean();
+    private final WorkOwner work = new WorkOwner();
     private volatile boolean closed;
 
     /** Starts a client, which connects in the background. */
@@ -84,6 +88,10 @@ public final class ClientThread {
         return callbacks;
     }
 
+    WorkOwner work() {
+        return work;
+    }
+
     public long deadlineNanos(Duration deadline) {
         Duration max = ClientSettings.DEADLINE_MAX;
         return loops.nanoTime() + (deadline.compareTo(max) < 0 ? deadline : max).toNanos();
@@ -121,9 +129,7 @@ public final class ClientThread {
         if (closed) {
             throw PendingCall.closedException(false);
         } else if (router.isClusterReplaced()) {
-            throw new PaxosException.Unavailable("the servers now belong to another cluster than the one that this"
-                    + " client has used, for example after a restore from a backup. If that was on purpose, create a"
-                    + " new client, and reload the consumers of the change feed from the current state");
+            throw ForeignServers.replaced();
         }
     }
 
@@ -147,6 +153,17 @@ public final class ClientThread {
         }
     }
 
+    /** Submits a command, but not before the cursors of this client's earlier subscriptions exist. */
+    void submit(PendingCall<?> command, CommandHold hold) {
+        Consumer<PaxosException> fail = why -> {
+            command.refusal = why;
+            submit(command);
+        };
+        if (!hold.offer(command.deadlineNanos - loops.nanoTime(), () -> submit(command), fail)) {
+            submit(command);
+        }
+    }
+
     /** Passes all submitted calls to the event loop. Calls submitted during the flush are sent by the next flush. */
     private void onSubmitted() {
         flushPending.set(false);
@@ -156,7 +173,12 @@ public final class ClientThread {
 
     private void flushSubmitted() {
         for (PendingCall<?> call = submitted.poll(); call != null; call = submitted.poll()) {
-            router.add(call);
+            PaxosException refusal = call.refusal;
+            if (refusal == null) {
+                router.add(call);
+            } else {
+                call.fail(refusal);
+            }
         }
     }
 
@@ -189,6 +211,8 @@ public final class ClientThread {
             elsewhere.start();
             return;
         }
+        work.close(PendingCall.closedException(false));
+        long leftNanos = work.await();
         synchronized (this) {
             if (closed) {
                 return;
@@ -205,7 +229,7 @@ public final class ClientThread {
             }
             callbacks.loop().execute(router::disconnect);
             resolver.close();
-            callbacks.close(loops::close);
+            callbacks.close(loops::close, leftNanos);
             TlsContext tlsContext = settings.tlsContext();
             if (tlsContext != null) {
                 tlsContext.close();

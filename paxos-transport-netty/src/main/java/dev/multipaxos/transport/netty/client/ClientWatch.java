@@ -6,6 +6,7 @@ import dev.multipaxos.Freshness;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Watch;
 import dev.multipaxos.util.Backoff;
+import dev.multipaxos.util.CallOrigin;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.Digest;
 import java.util.concurrent.CompletableFuture;
@@ -81,7 +82,7 @@ public final class ClientWatch<R> implements Watch {
     private void onEnd(ClientCall<R> query, @Nullable R result, @Nullable Throwable failure) {
         if (ended.isDone()) {
             return;
-        } else if (failure != null && (failure instanceof PaxosException.NotHere || query.hasCausedStop())) {
+        } else if (failure != null && (failure instanceof PaxosException.NotHere || query.isFailureFinal())) {
             LOG.warn("a watch has ended: {}", failure.getMessage());
             fail(failure);
             return;
@@ -99,7 +100,7 @@ public final class ClientWatch<R> implements Watch {
         }
         known = digest;
         try {
-            listener.accept(result);
+            CallOrigin.LISTENER.run(() -> listener.accept(result));
         } catch (Throwable e) {
             LOG.error("a watch listener threw an exception; it will still receive the next result", e);
         }

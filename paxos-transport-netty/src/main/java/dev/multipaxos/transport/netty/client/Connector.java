@@ -11,6 +11,7 @@ import io.netty.channel.EventLoop;
 /** A client's {@link Dialer}, together with the state that all of its connections and groups share. */
 public final class Connector extends Dialer {
     private final StaleWatchWarning staleWatches = new StaleWatchWarning();
+    private final ForeignServers foreignServers = new ForeignServers(settings().servers());
     private final SubmitFrames frames;
     private final ResponseBudget responses = new ResponseBudget();
 
@@ -36,6 +37,11 @@ public final class Connector extends Dialer {
 
     public long idleNanos() {
         return settings().keepAliveInterval().toNanos();
+    }
+
+    /** Any thread may call this method. */
+    ForeignServers foreignServers() {
+        return foreignServers;
     }
 
     StaleWatchWarning staleWatches() {

@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty.client;
 
+import dev.multipaxos.PaxosException;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.wire.ErrorCode;
 import java.util.List;
@@ -33,5 +34,12 @@ final class ForeignServers {
 
     boolean isClusterReplaced() {
         return foreign.size() * 2 > configured.size();
+    }
+
+    /** {@return the reason with which a client's retries end when its cluster was replaced} */
+    static PaxosException replaced() {
+        return new PaxosException.Unavailable("the servers now belong to another cluster than the one that this"
+                + " client has used, for example after a restore from a backup. If that was on purpose, create a"
+                + " new client, and reload the consumers of the change feed from the current state");
     }
 }

@@ -357,7 +357,10 @@ public final class GroupClient {
     }
 
     private boolean expire(ClientCall<?> call, long now, Route route) {
-        if (!call.isDone(now)) {
+        if (call.isWatch() && connector.foreignServers().isClusterReplaced()) {
+            call.failFinally(ForeignServers.replaced());
+            return true;
+        } else if (!call.isDone(now)) {
             shortestLeftNanos = Math.min(shortestLeftNanos, call.deadlineNanos - now);
             if (call.isWatch()) {
                 connector.staleWatches().check(call, route, now);

@@ -13,6 +13,11 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class PendingCall<T> extends ClientFuture<T> {
     final long deadlineNanos;
+
+    /** Why the event loop must fail the call instead of sending it. It is set before the call is submitted. */
+    @Nullable
+    PaxosException refusal;
+
     private final int bytes;
     private final ClientRequestBudget budget;
     private final Callbacks callbacks;

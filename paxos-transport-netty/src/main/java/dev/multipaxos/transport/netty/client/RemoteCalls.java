@@ -10,6 +10,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.sender.PriorityCalls;
 import dev.multipaxos.service.CallOptions;
 import dev.multipaxos.transport.netty.client.connect.ClientSettings;
+import dev.multipaxos.work.CommandHold;
 import dev.multipaxos.work.ScopedCarrier;
 import dev.multipaxos.work.WorkScope;
 import java.time.Duration;
@@ -61,7 +62,10 @@ public record RemoteCalls<C, R>(ClientThread thread, String group, Codec<C> comm
     }
 
     public ChangeFeed<C> changeFeed(Duration deadline) {
-        return ChangeFeed.by(new ScopedCarrier(this, () -> WorkScope.remote(thread::checkUsable)), commands, deadline);
+        return ChangeFeed.by(
+                new ScopedCarrier(this, () -> WorkScope.remote(thread.work(), group, thread::checkUsable)),
+                commands,
+                deadline);
     }
 
     @Override
@@ -80,12 +84,21 @@ public record RemoteCalls<C, R>(ClientThread thread, String group, Codec<C> comm
         } catch (PaxosException refusal) {
             return CompletableFuture.failedFuture(refusal);
         }
-        thread.submit(call);
+        CommandHold hold =
+                call.isCommand() && !options.isPriority() ? thread.work().holdOf(group) : null;
+        if (hold == null) {
+            thread.submit(call);
+        } else {
+            thread.submit(call, hold);
+        }
         return call;
     }
 
     private ClientCall<R> admit(ClientCall.Request request, Bytes payload, Duration deadline, CallOptions options) {
-        ClientRequestBudget budget = thread.reserve(payload.length(), options.isPriority());
+        // The commands that wait for a new cursor may fill the budget.
+        boolean usesReserve =
+                options.isPriority() || (request.isFeed() && thread.work().holdOf(group) != null);
+        ClientRequestBudget budget = thread.reserve(payload.length(), usesReserve);
         ClientCall<R> call = new ClientCall<>(
                 group, request, payload, thread.deadlineNanos(deadline), results, budget, thread.callbacks());
         call.options = options;

@@ -248,7 +248,7 @@ public class ServerLink implements ServerConnection.Listener, ConnectionUser, Ro
         if (admitted != null) {
             lastError = null;
             fullSinceNanos = null;
-            runtime.foreignServers().onResult();
+            connector.foreignServers().onResult();
         }
     }
 
@@ -328,7 +328,7 @@ public class ServerLink implements ServerConnection.Listener, ConnectionUser, Ro
     public void failed(ErrorCode code, String why) {
         if (admitted != null) {
             servers.failed(server);
-            runtime.foreignServers().onRejected(server, code);
+            connector.foreignServers().onRejected(server, code);
             leave(why);
         }
     }
@@ -519,7 +519,7 @@ public class ServerLink implements ServerConnection.Listener, ConnectionUser, Ro
     @Override
     public void onProblem(HostPort address, ErrorCode code, String what, @Nullable Channel channel) {
         servers.failed(address);
-        runtime.foreignServers().onRejected(address, code);
+        connector.foreignServers().onRejected(address, code);
         if (code == ErrorCode.TOO_MANY_CLIENTS && servers.reported().isEmpty()) {
             servers.learnFromRefusal(what);
         }

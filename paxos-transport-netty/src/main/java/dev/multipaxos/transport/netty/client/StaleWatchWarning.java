@@ -4,8 +4,8 @@ import dev.multipaxos.util.OneLineLog;
 
 /**
  * Logs a warning when a client's watches get no responses. The warning is logged at most once a minute. A watch has no
- * deadline. Without the warning, a process that only watches would not notice that the cluster rejects it. Owned by the
- * client's event loop.
+ * deadline. Without the warning, a process that only watches would not notice that it has lost the cluster. Owned by
+ * the client's event loop.
  */
 final class StaleWatchWarning {
     private static final OneLineLog LOG = OneLineLog.of(StaleWatchWarning.class);

@@ -2,6 +2,7 @@ package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.group.ReplicaScope;
+import dev.multipaxos.work.WorkOwner;
 import dev.multipaxos.work.WorkProblems;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,6 +48,11 @@ final class SimulatedScope<C, R> implements ReplicaScope<C, R> {
     @Override
     public @Nullable GroupRuntime<C, R> replica() {
         return real.replica();
+    }
+
+    @Override
+    public WorkOwner owner() {
+        return real.owner();
     }
 
     @Override
