@@ -13,6 +13,7 @@ import dev.multipaxos.transport.netty.NettyTransport;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -104,6 +105,21 @@ final class JdbcCluster implements AutoCloseable {
         try (Statement statement = connection.createStatement()) {
             return rows(statement.executeQuery(sql));
         }
+    }
+
+    /** {@return the only row of a query, whose parameters are set with {@code setObject}} */
+    static ResultSet row(Connection connection, String sql, Object... arguments) throws SQLException {
+        PreparedStatement statement = connection.prepareStatement(sql);
+        for (int i = 0; i < arguments.length; i++) {
+            statement.setObject(i + 1, arguments[i]);
+        }
+        return row(statement);
+    }
+
+    static ResultSet row(PreparedStatement query) throws SQLException {
+        ResultSet rows = query.executeQuery();
+        assertThat(rows.next()).isTrue();
+        return rows;
     }
 
     /** {@return the rows, separated by spaces, with commas between their values} */

@@ -53,7 +53,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Compares values and metadata with those of sqlite-jdbc. */
+/**
+ * Compares values and metadata with those of sqlite-jdbc. {@link JdbcValuesTest} and {@link JdbcDatesTest} cover the
+ * values that sqlite-jdbc changes.
+ */
 @SuppressWarnings("JavaUtilDate")
 class JdbcCompatibilityTest {
     private static final Timestamp TIME = new Timestamp(1_700_000_123_456L);
@@ -125,10 +128,9 @@ class JdbcCompatibilityTest {
                 s -> s.setShort(1, (short) 300),
                 s -> s.setLong(1, Long.MIN_VALUE),
                 s -> s.setFloat(1, 0.1f),
-                s -> s.setDouble(1, Double.NaN),
+                s -> s.setDouble(1, Double.NEGATIVE_INFINITY),
                 s -> s.setString(1, null),
                 s -> s.setBytes(1, new byte[0]),
-                s -> s.setBigDecimal(1, new BigDecimal("1.10E+3")),
                 s -> s.setTimestamp(1, TIME),
                 s -> s.setTimestamp(1, TIME, tokyo()),
                 s -> s.setTimestamp(1, null),
@@ -137,25 +139,22 @@ class JdbcCompatibilityTest {
                 s -> s.setBinaryStream(1, new ByteArrayInputStream(new byte[] {1, 2, 3}), 2),
                 s -> s.setAsciiStream(1, new ByteArrayInputStream(new byte[] {65, 66}), 2),
                 s -> s.setCharacterStream(1, new StringReader("Zoë!"), 3),
-                s -> s.setObject(1, "12", Types.INTEGER)));
+                s -> s.setObject(1, 12, Types.INTEGER)));
         for (Object value : List.of(
                 1,
                 1L << 40,
                 (short) 2,
-                (byte) 3,
                 0.1f,
                 0.1,
                 false,
                 'c',
                 "a\0😀",
                 new byte[] {0},
-                BigDecimal.TEN,
-                BigInteger.TEN,
                 TIME,
                 new java.util.Date(5),
                 LocalDate.of(2024, 2, 29),
                 LocalDateTime.of(2024, 2, 29, 1, 2),
-                TIME.toInstant(),
+                TIME.toInstant().plusNanos(1),
                 new UUID(1, 2),
                 DayOfWeek.MONDAY)) {
             setters.add(s -> s.setObject(1, value));
@@ -176,6 +175,19 @@ class JdbcCompatibilityTest {
     @Test
     void setters_store_the_same_values() throws Exception {
         assertSameStoredValues(ours, plain);
+    }
+
+    @Test
+    void decimals_can_be_stored_as_the_same_text() throws Exception {
+        try (Connection actual = cluster.connect(Route.LEADER, "decimalClass=text")) {
+            for (Setter setter : List.<Setter>of(
+                    s -> s.setBigDecimal(1, new BigDecimal("1.10E+3")),
+                    s -> s.setObject(1, BigDecimal.TEN),
+                    s -> s.setObject(1, BigInteger.TEN))) {
+                assertThat(select(actual, "quote(?)", setter, row -> row.getString(1)))
+                        .isEqualTo(select(plain, "quote(?)", setter, row -> row.getString(1)));
+            }
+        }
     }
 
     @ParameterizedTest
@@ -231,80 +243,60 @@ class JdbcCompatibilityTest {
 
     @Test
     void getters_convert_in_the_same_way() {
+        List<String> integers = values("NULL 0 -1 127 128 -128 -129 32767 32768 -32768 -32769 2147483647 2147483648"
+                + " -2147483648 -2147483649 4294967296 -9223372036854775808 0.0 -0.0 1e15 1e17");
+        List<String> fractions = values("0.5 -2.75 19.99 127.9 -128.9 2147483647.5 2147483648.0 1e-5");
+        List<String> digits = List.of("'128'", "'-007.50'", "x'3132'", "CAST('32768' AS BLOB)");
+        List<String> others = values(
+                "-9e999 9e999 1e100 '' 'abc' 'true' '12x' '+.5e1' '1e3' '99999999999999999999999'" + " 'Zoë' x''");
+        List<String> binary = List.of("x'ff00'", "CAST(x'61ff62' AS TEXT)");
         assertSameReadings(
+                join(integers, fractions, digits, others, binary),
                 List.of(
-                        "NULL",
-                        "0",
-                        "-1",
-                        "127",
-                        "128",
-                        "-128",
-                        "-129",
-                        "32767",
-                        "32768",
-                        "-32768",
-                        "-32769",
-                        "-2147483648",
-                        "-2147483649",
-                        "4294967296",
-                        "127.9",
-                        "-128.9",
-                        "2147483647.5",
-                        "2147483648.0",
-                        "-9e999",
-                        "'128'",
-                        "'4294967296 bytes'",
-                        "CAST('32768' AS BLOB)",
-                        "2147483647",
-                        "2147483648",
-                        "-9223372036854775808",
-                        "0.0",
-                        "-0.0",
-                        "0.5",
-                        "-2.75",
-                        "19.99",
-                        "1e15",
-                        "1e17",
-                        "1e100",
-                        "1e-5",
-                        "9e999",
-                        "''",
-                        "'abc'",
-                        "'true'",
-                        "' 12x'",
-                        "'-007.50'",
-                        "'+.5e1'",
-                        "'1e3'",
-                        "'99999999999999999999999'",
-                        "'Zoë'",
-                        "x''",
-                        "x'3132'",
-                        "x'ff00'",
-                        "CAST(x'61ff62' AS TEXT)"),
-                List.of(
-                        r -> r.getObject(1),
-                        r -> r.getString(1),
                         r -> r.getBytes(1),
-                        r -> r.getBoolean(1),
+                        r -> r.getObject(1, byte[].class),
+                        r -> r.getMetaData().getColumnType(1),
+                        r -> r.getMetaData().getColumnTypeName(1),
+                        r -> r.getMetaData().getColumnClassName(1)));
+        List<String> decimals = join(integers, fractions, digits, others, binary);
+        decimals.removeAll(values("1e-5 1e17 1e100")); // For these, sqlite-jdbc appends a zero to the shortest decimal.
+        assertSameReadings(decimals, List.of(r -> r.getBigDecimal(1), r -> r.getObject(1, BigDecimal.class)));
+        assertSameReadings(
+                join(integers, fractions, digits, others),
+                List.of(r -> r.getObject(1), r -> r.getString(1), r -> r.getObject(1, String.class)));
+        assertSameReadings(
+                join(integers, fractions, digits),
+                List.of(
                         r -> r.getByte(1),
                         r -> r.getShort(1),
                         r -> r.getInt(1),
                         r -> r.getLong(1),
                         r -> r.getFloat(1),
                         r -> r.getDouble(1),
-                        r -> r.getBigDecimal(1),
-                        r -> r.getInt(1) + " " + r.wasNull(),
-                        r -> r.getObject(1, String.class),
-                        r -> r.getObject(1, byte[].class),
-                        r -> r.getObject(1, BigDecimal.class),
-                        r -> readUnlessNull(r, Boolean.class),
+                        r -> r.getInt(1) + " " + r.wasNull()));
+        assertSameReadings(
+                integers,
+                List.of(
                         r -> readUnlessNull(r, Integer.class),
                         r -> readUnlessNull(r, Long.class),
                         r -> readUnlessNull(r, Float.class),
-                        r -> readUnlessNull(r, Double.class),
-                        r -> r.getMetaData().getColumnType(1),
-                        r -> r.getMetaData().getColumnTypeName(1),
-                        r -> r.getMetaData().getColumnClassName(1)));
+                        r -> readUnlessNull(r, Double.class)));
+        assertSameReadings(
+                values("NULL 0 1 0.0 1.0 '0' '1'"),
+                List.of(r -> r.getBoolean(1), r -> readUnlessNull(r, Boolean.class)));
+    }
+
+    private static List<String> values(String literals) {
+        return List.of(literals.split(" ", -1));
+    }
+
+    @SafeVarargs
+    private static List<String> join(List<String>... lists) {
+        List<String> all = new ArrayList<>();
+        for (List<String> list : lists) {
+            all.addAll(list);
+        }
+        return all;
     }
 
     /** For NULL, sqlite-jdbc fails or returns false, whereas this driver returns null as JDBC specifies. */
@@ -336,18 +328,24 @@ class JdbcCompatibilityTest {
         assertSameReadings(
                 List.of(
                         "NULL",
-                        "''",
                         "'soon'",
                         "0",
                         "-1",
                         "1700000123456",
-                        "2460000.75",
                         "'2024-02-29 13:14:15.678'",
                         "'2024-02-29 13:14:15'",
                         "'1500-01-02 03:04:05.000'"),
                 List.of(
                         r -> r.getTimestamp(1),
                         r -> r.getTimestamp(1, tokyo()),
+                        r -> r.getDate(1),
+                        r -> r.getDate(1, tokyo()),
+                        r -> r.getTime(1),
+                        r -> r.getTime(1, tokyo())));
+        assertSameReadings(
+                List.of("2460000.75"),
+                List.of(
+                        r -> r.getTimestamp(1),
                         r -> r.getDate(1),
                         r -> r.getDate(1, tokyo()),
                         r -> r.getTime(1),
@@ -365,6 +363,9 @@ class JdbcCompatibilityTest {
                 case 2 -> random.nextInt(1_000) / 10.0 + random.nextInt(1_000) / 100.0;
                 default -> Double.longBitsToDouble(random.nextLong());
             };
+            if (Double.isNaN(value)) {
+                continue;
+            }
             Object actual = select(ours, "?", s -> s.setDouble(1, value), row -> row.getString(1));
             Object expected = select(plain, "?", s -> s.setDouble(1, value), row -> row.getString(1));
             // SQLite does not always round the 17th digit correctly. For an arbitrary number, the text therefore only
@@ -391,7 +392,7 @@ class JdbcCompatibilityTest {
                 new UUID(1, -2),
                 DayOfWeek.MONDAY,
                 BigInteger.TEN.pow(30),
-                new BigDecimal("1.10"),
+                new BigDecimal("1.1"),
                 5L,
                 true)) {
             assertThat(select(ours, "?", s -> s.setObject(1, value), r -> r.getObject(1, value.getClass())))
@@ -488,6 +489,46 @@ class JdbcCompatibilityTest {
         update(ours, script.toString());
         update(plain, script.toString());
         assertThat(describeColumns(ours)).containsExactlyElementsOf(describeColumns(plain));
+    }
+
+    @Test
+    void the_numbers_and_flags_of_database_metadata_can_be_read_as_such() throws SQLException {
+        update(ours, """
+                CREATE TABLE owner(id INTEGER PRIMARY KEY, name VARCHAR(20) UNIQUE, paid DECIMAL(5, 2), note);
+                CREATE TABLE pet(owner INT REFERENCES owner ON DELETE CASCADE)""");
+        DatabaseMetaData metaData = ours.getMetaData();
+        String keys = "KEY_SEQ UPDATE_RULE DELETE_RULE DEFERRABILITY";
+        assertReadable(
+                metaData.getColumns(null, null, "owner", "%"),
+                "DATA_TYPE COLUMN_SIZE DECIMAL_DIGITS NUM_PREC_RADIX NULLABLE SQL_DATA_TYPE SQL_DATETIME_SUB"
+                        + " CHAR_OCTET_LENGTH ORDINAL_POSITION SOURCE_DATA_TYPE");
+        assertReadable(metaData.getPrimaryKeys(null, null, "owner"), "KEY_SEQ");
+        assertReadable(metaData.getImportedKeys(null, null, "pet"), keys);
+        assertReadable(metaData.getExportedKeys(null, null, "owner"), keys);
+        assertReadable(
+                metaData.getIndexInfo(null, null, "owner", false, false),
+                "TYPE ORDINAL_POSITION CARDINALITY PAGES",
+                "NON_UNIQUE");
+        assertReadable(
+                metaData.getTypeInfo(),
+                "DATA_TYPE PRECISION NULLABLE SEARCHABLE MINIMUM_SCALE MAXIMUM_SCALE NUM_PREC_RADIX",
+                "CASE_SENSITIVE",
+                "UNSIGNED_ATTRIBUTE",
+                "FIXED_PREC_SCALE",
+                "AUTO_INCREMENT");
+    }
+
+    private static void assertReadable(ResultSet rows, String numbers, String... flags) throws SQLException {
+        assertThat(rows.next()).isTrue();
+        do {
+            for (String column : values(numbers)) {
+                assertThat(String.valueOf(rows.getInt(column)))
+                        .isEqualTo(rows.wasNull() ? "0" : rows.getString(column));
+            }
+            for (String column : flags) {
+                assertThat(rows.getBoolean(column)).isEqualTo(rows.getInt(column) == 1);
+            }
+        } while (rows.next());
     }
 
     @Test

@@ -135,6 +135,49 @@ class JdbcStatementsTest {
         assertThat(query(connection, "SELECT name FROM t ORDER BY 1")).isEqualTo("a c");
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, 0", "500000, 1"})
+    void a_query_timeout_undoes_the_batch_entries_that_have_no_update_count(int firstChars, int kept)
+            throws SQLException {
+        try (PreparedStatement insert = connection.prepareStatement("""
+                WITH RECURSIVE s(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM s WHERE ?1 = 'endless')
+                INSERT INTO t(name, n) SELECT ?1, max(i) FROM s""")) {
+            // A large first entry fills a request, and so commits on its own.
+            addAll(insert, "a".repeat(firstChars), "b", "endless", "c");
+            insert.setQueryTimeout(1);
+            BatchUpdateException failed = (BatchUpdateException) assertState("HYT00", insert::executeBatch);
+            assertThat(failed.getUpdateCounts()).hasSize(kept);
+        }
+        assertThat(query(connection, "SELECT substr(name, 1, 1) FROM t")).isEqualTo("a".repeat(kept));
+    }
+
+    @Test
+    void a_query_timeout_of_a_running_write_rolls_its_transaction_back() throws SQLException {
+        try (Connection other = cluster.connect(Route.REMOTE);
+                Statement statement = other.createStatement()) {
+            other.setAutoCommit(false);
+            statement.execute("INSERT INTO t(name) VALUES('a')");
+            statement.setQueryTimeout(1);
+            assertState("HYT00", () -> statement.execute("""
+                    WITH RECURSIVE s(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM s)
+                    INSERT INTO t(name) SELECT max(i) FROM s"""));
+            assertState("40000", other::commit);
+        }
+        assertThat(query(connection, "SELECT name FROM t")).isEmpty();
+    }
+
+    @Test
+    void a_generated_key_that_is_text_is_not_read_as_a_number() throws SQLException {
+        update(connection, "DROP TABLE child; CREATE TABLE child(name TEXT PRIMARY KEY)");
+        try (Statement statement = connection.createStatement()) {
+            statement.executeUpdate("INSERT INTO child VALUES('7up')", Statement.RETURN_GENERATED_KEYS);
+            ResultSet key = statement.getGeneratedKeys();
+            assertThat(key.next()).isTrue();
+            assertThat(key.getString(1)).isEqualTo("7up");
+            assertState("22018", () -> key.getLong(1));
+        }
+    }
+
     private static void addAll(PreparedStatement statement, String... values) throws SQLException {
         for (String value : values) {
             statement.setString(1, value);

@@ -37,15 +37,10 @@ import java.util.GregorianCalendar;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Function;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Converts SQLite values to Java types, with the coercions of SQLite and sqlite-jdbc. */
+/** Converts SQLite values to Java types, and refuses a value that the type cannot hold. */
 final class CellReader {
-    private static final Pattern INTEGER_PREFIX = Pattern.compile("\\s*([+-]?)0*([0-9]{1,20})");
-    private static final Pattern REAL_PREFIX =
-            Pattern.compile("\\s*[+-]?([0-9]+\\.?[0-9]*|\\.[0-9]+)([eE][+-]?[0-9]+)?");
     private static final int UUID_BYTES = 16;
 
     private interface Conversion {
@@ -56,17 +51,20 @@ final class CellReader {
     /** The conversions of values other than NULL. */
     private static final Map<Class<?>, Conversion> CONVERSIONS = Map.ofEntries(
             to(Object.class, (cell, dates) -> toObject(cell)),
-            to(String.class, (cell, dates) -> toText(cell)),
-            to(byte[].class, (cell, dates) -> toBytes(cell)),
-            to(Boolean.class, (cell, dates) -> toBoolean(cell)),
-            to(Byte.class, (cell, dates) -> toByte(number(cell))),
-            to(Short.class, (cell, dates) -> toShort(number(cell))),
-            to(Integer.class, (cell, dates) -> toInt(number(cell))),
-            to(Long.class, (cell, dates) -> toLong(number(cell))),
-            to(Float.class, (cell, dates) -> (float) toDouble(number(cell))),
-            to(Double.class, (cell, dates) -> toDouble(number(cell))),
-            to(BigDecimal.class, (cell, dates) -> decimal(cell)),
-            to(BigInteger.class, (cell, dates) -> decimal(cell).toBigInteger()),
+            to(String.class, (cell, dates) -> text(cell)),
+            to(byte[].class, (cell, dates) -> bytes(cell)),
+            to(Boolean.class, (cell, dates) -> CellNumbers.toBoolean(cell)),
+            to(Byte.class, (cell, dates) -> CellNumbers.toByte(CellNumbers.whole(cell))),
+            to(Short.class, (cell, dates) -> CellNumbers.toShort(CellNumbers.whole(cell))),
+            to(Integer.class, (cell, dates) -> CellNumbers.toInt(CellNumbers.whole(cell))),
+            to(Long.class, (cell, dates) -> CellNumbers.toLong(CellNumbers.whole(cell))),
+            to(Float.class, (cell, dates) -> CellNumbers.toFloat(cell)),
+            to(Double.class, (cell, dates) -> CellNumbers.toDouble(cell)),
+            to(BigDecimal.class, (cell, dates) -> CellNumbers.toDecimal(cell)),
+            to(
+                    BigInteger.class,
+                    (cell, dates) ->
+                            CellNumbers.toDecimal(CellNumbers.whole(cell)).toBigInteger()),
             to(UUID.class, (cell, dates) -> uuid(cell)),
             to(Blob.class, (cell, dates) -> new MemoryBlob(bytes(cell))),
             to(Clob.class, (cell, dates) -> new MemoryClob(text(cell))),
@@ -75,15 +73,15 @@ final class CellReader {
             to(Reader.class, (cell, dates) -> new StringReader(text(cell))),
             to(Timestamp.class, (cell, dates) -> dates.toTimestamp(cell, null)),
             to(java.util.Date.class, (cell, dates) -> dates.toTimestamp(cell, null)),
-            to(Date.class, (cell, dates) -> toDate(dates.toTimestamp(cell, null))),
-            to(Time.class, (cell, dates) -> toTime(dates.toTimestamp(cell, null))),
+            to(Date.class, (cell, dates) -> toDate(cell, null, dates)),
+            to(Time.class, (cell, dates) -> toTime(cell, null, dates)),
             to(LocalDateTime.class, (cell, dates) -> dates.toLocal(cell)),
-            to(LocalDate.class, (cell, dates) -> map(dates.toLocal(cell), LocalDate::from)),
-            to(LocalTime.class, (cell, dates) -> map(dates.toLocal(cell), LocalTime::from)),
+            to(LocalDate.class, (cell, dates) -> dates.toLocal(cell).toLocalDate()),
+            to(LocalTime.class, (cell, dates) -> dates.toLocalTime(cell)),
             to(ZonedDateTime.class, (cell, dates) -> dates.toZoned(cell)),
-            to(OffsetDateTime.class, (cell, dates) -> map(dates.toZoned(cell), OffsetDateTime::from)),
-            to(OffsetTime.class, (cell, dates) -> map(dates.toZoned(cell), OffsetTime::from)),
-            to(Instant.class, (cell, dates) -> map(dates.toZoned(cell), Instant::from)),
+            to(OffsetDateTime.class, (cell, dates) -> dates.toZoned(cell).toOffsetDateTime()),
+            to(OffsetTime.class, (cell, dates) -> dates.toOffsetTime(cell)),
+            to(Instant.class, (cell, dates) -> dates.toZoned(cell).toInstant()),
             parsed(Duration.class, Duration::parse),
             parsed(Period.class, Period::parse),
             parsed(Year.class, Year::parse),
@@ -91,7 +89,7 @@ final class CellReader {
             parsed(MonthDay.class, MonthDay::parse),
             parsed(ZoneId.class, ZoneId::of),
             parsed(ZoneOffset.class, ZoneOffset::of),
-            to(Calendar.class, (cell, dates) -> map(dates.toZoned(cell), GregorianCalendar::from)));
+            to(Calendar.class, (cell, dates) -> calendar(cell, dates)));
 
     private CellReader() {}
 
@@ -104,13 +102,9 @@ final class CellReader {
             try {
                 return parse.apply(text(cell));
             } catch (DateTimeException e) {
-                throw SqlErrors.of("22007", "cannot read " + describe(cell) + " as a " + type.getName());
+                throw cannotConvert("22007", cell, "a " + type.getName());
             }
         });
-    }
-
-    private static <T> @Nullable Object map(@Nullable T value, Function<T, Object> function) {
-        return value == null ? null : function.apply(value);
     }
 
     static boolean isNull(Cell cell) {
@@ -127,7 +121,7 @@ final class CellReader {
         return conversion == null ? constant(cell, type) : type.cast(conversion.apply(cell, dates));
     }
 
-    static @Nullable Object toObject(Cell cell) {
+    static @Nullable Object toObject(Cell cell) throws SQLException {
         if (cell.hasInteger() && cell.getInteger() == (int) cell.getInteger()) {
             return (int) cell.getInteger();
         }
@@ -140,11 +134,19 @@ final class CellReader {
         };
     }
 
-    static @Nullable String toText(Cell cell) {
+    static @Nullable String toText(Cell cell) throws SQLException {
         return isNull(cell) ? null : text(cell);
     }
 
-    private static String text(Cell cell) {
+    static String text(Cell cell) throws SQLException {
+        if (cell.hasRawText() || (cell.hasBlob() && !cell.getBlob().isValidUtf8())) {
+            throw cannotConvert("22021", cell, "a string, because it is not UTF-8: use it as bytes");
+        }
+        return lossyText(cell);
+    }
+
+    /** {@return the text of a value, with U+FFFD in place of bytes that are not UTF-8} */
+    static String lossyText(Cell cell) {
         return switch (cell.getValueCase()) {
             case INTEGER -> Long.toString(cell.getInteger());
             case REAL -> RealText.of(cell.getReal());
@@ -158,98 +160,29 @@ final class CellReader {
         return isNull(cell) ? null : bytes(cell);
     }
 
-    private static byte[] bytes(Cell cell) {
+    static byte[] bytes(Cell cell) {
         if (cell.hasBlob() || cell.hasRawText()) {
             return (cell.hasBlob() ? cell.getBlob() : cell.getRawText()).toByteArray();
         }
-        return text(cell).getBytes(StandardCharsets.UTF_8);
+        return lossyText(cell).getBytes(StandardCharsets.UTF_8);
     }
 
-    static boolean toBoolean(Cell cell) {
-        return toLong(cell) != 0;
+    @SuppressWarnings("JavaUtilDate")
+    static @Nullable Date toDate(Cell cell, @Nullable Calendar calendar, DateCodec dates) throws SQLException {
+        return isNull(cell) ? null : new Date(dates.toTimestamp(cell, calendar).getTime());
     }
 
-    static byte toByte(Cell cell) throws SQLException {
-        return (byte) toLongWithin(cell, Byte.MIN_VALUE, Byte.MAX_VALUE, "a byte");
+    @SuppressWarnings("JavaUtilDate")
+    static @Nullable Time toTime(Cell cell, @Nullable Calendar calendar, DateCodec dates) throws SQLException {
+        return isNull(cell) ? null : new Time(dates.toTimestamp(cell, calendar).getTime());
     }
 
-    static short toShort(Cell cell) throws SQLException {
-        return (short) toLongWithin(cell, Short.MIN_VALUE, Short.MAX_VALUE, "a short");
-    }
-
-    static int toInt(Cell cell) throws SQLException {
-        return (int) toLongWithin(cell, Integer.MIN_VALUE, Integer.MAX_VALUE, "an int");
-    }
-
-    private static long toLongWithin(Cell cell, long min, long max, String type) throws SQLException {
-        long value = toLong(cell);
-        if (value < min || value > max) {
-            throw SqlErrors.of(
-                    "22003",
-                    "cannot read " + describe(cell) + " as " + type + ", whose range is " + min + " to " + max
-                            + ": read it as a wider type");
-        }
-        return value;
-    }
-
-    /**
-     * Converts a value to a long as SQLite does. For text, the leading digits count. A number that is out of range
-     * becomes the nearest long.
-     */
-    static long toLong(Cell cell) {
-        if (cell.hasInteger() || isNull(cell)) {
-            return cell.getInteger();
-        } else if (cell.hasReal()) {
-            return (long) cell.getReal();
-        }
-        Matcher prefix = INTEGER_PREFIX.matcher(text(cell));
-        if (!prefix.lookingAt()) {
-            return 0;
-        }
-        BigInteger value = new BigInteger(prefix.group(1) + prefix.group(2));
-        if (value.bitLength() < Long.SIZE) {
-            return value.longValue();
-        }
-        return value.signum() < 0 ? Long.MIN_VALUE : Long.MAX_VALUE;
-    }
-
-    static double toDouble(Cell cell) {
-        if (cell.hasReal() || isNull(cell)) {
-            return cell.getReal();
-        } else if (cell.hasInteger()) {
-            return (double) cell.getInteger();
-        }
-        Matcher prefix = REAL_PREFIX.matcher(text(cell));
-        return prefix.lookingAt() ? Double.parseDouble(prefix.group()) : 0;
-    }
-
-    static @Nullable BigDecimal toDecimal(Cell cell) throws SQLException {
-        return isNull(cell) ? null : decimal(cell);
-    }
-
-    private static BigDecimal decimal(Cell cell) throws SQLException {
+    private static Calendar calendar(Cell cell, DateCodec dates) throws SQLException {
         try {
-            return cell.hasInteger() ? BigDecimal.valueOf(cell.getInteger()) : new BigDecimal(text(cell));
-        } catch (NumberFormatException e) {
-            throw cannotRead(cell, "a decimal number");
+            return GregorianCalendar.from(dates.toZoned(cell));
+        } catch (IllegalArgumentException e) {
+            throw cannotConvert("22008", cell, "a Calendar, whose range is too small");
         }
-    }
-
-    @SuppressWarnings("JavaUtilDate")
-    static @Nullable Date toDate(@Nullable Timestamp timestamp) {
-        return timestamp == null ? null : new Date(timestamp.getTime());
-    }
-
-    @SuppressWarnings("JavaUtilDate")
-    static @Nullable Time toTime(@Nullable Timestamp timestamp) {
-        return timestamp == null ? null : new Time(timestamp.getTime());
-    }
-
-    private static Cell number(Cell cell) throws SQLException {
-        if (!cell.hasInteger() && !cell.hasReal()) {
-            throw cannotRead(cell, "a number");
-        }
-        return cell;
     }
 
     private static UUID uuid(Cell cell) throws SQLException {
@@ -257,28 +190,42 @@ final class CellReader {
             ByteBuffer bytes = cell.getBlob().asReadOnlyByteBuffer();
             return new UUID(bytes.getLong(), bytes.getLong());
         }
+        String text = lossyText(cell);
+        UUID uuid;
         try {
-            return UUID.fromString(text(cell));
+            uuid = UUID.fromString(text);
         } catch (IllegalArgumentException e) {
-            throw cannotRead(cell, "a UUID");
+            throw cannotConvert("22018", cell, "a UUID");
         }
+        if (!uuid.toString().equalsIgnoreCase(text)) { // The parser drops the first digits of a group that is too long.
+            throw cannotConvert("22018", cell, "a UUID");
+        }
+        return uuid;
     }
 
+    /** {@return the only constant that is written as this text, or else the one with this name} */
     private static <T> T constant(Cell cell, Class<T> type) throws SQLException {
         String text = text(cell);
+        T written = null;
+        T named = null;
         for (T constant : type.getEnumConstants()) {
-            if (constant.toString().equals(text) || ((Enum<?>) constant).name().equals(text)) {
-                return constant;
+            if (constant.toString().equals(text)) {
+                if (written != null) {
+                    throw cannotConvert("22018", cell, type.getName() + ", because several constants have this text");
+                }
+                written = constant;
+            } else if (((Enum<?>) constant).name().equals(text)) {
+                named = constant;
             }
         }
-        throw cannotRead(cell, "a constant of " + type.getName());
+        T found = written != null ? written : named;
+        if (found == null) {
+            throw cannotConvert("22018", cell, "a constant of " + type.getName());
+        }
+        return found;
     }
 
-    private static SQLException cannotRead(Cell cell, String type) {
-        return SqlErrors.of("22018", "cannot read " + describe(cell) + " as " + type);
-    }
-
-    static String describe(Cell cell) {
-        return Cells.describe(toObject(cell));
+    static SQLException cannotConvert(String state, Cell cell, String type) {
+        return SqlErrors.of(state, "cannot convert " + Cells.describe(Cells.value(cell)) + " to " + type);
     }
 }

@@ -5,50 +5,140 @@ import dev.multipaxos.sql.sqlite.Cells;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.sql.Blob;
 import java.sql.Clob;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.MonthDay;
+import java.time.OffsetDateTime;
+import java.time.OffsetTime;
+import java.time.Period;
+import java.time.Year;
+import java.time.YearMonth;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.time.temporal.Temporal;
 import java.util.Calendar;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Converts Java values to SQLite values, as sqlite-jdbc does. */
+/** Converts Java values to SQLite values, and refuses a value that SQLite cannot hold. Immutable. */
 final class CellWriter {
     /** The length of a stream that is read to its end. */
     static final long TO_END = Long.MAX_VALUE;
 
+    /** A decimal with at most this many digits is the shortest decimal of its nearest double, if that is normal. */
+    static final int REAL_DIGITS = 15;
+
     private static final int BUFFER_CHARS = 4_096;
 
-    private CellWriter() {}
+    /** How a {@link BigDecimal} or {@link BigInteger} is stored. */
+    enum DecimalClass {
+        NUMBER,
+        TEXT
+    }
 
-    /** Converts any value. Types that SQLite lacks, such as those of {@code java.time}, are stored as their text. */
-    static Cell of(@Nullable Object value, DateCodec dates) throws SQLException {
+    private final DateCodec dates;
+    private final DecimalClass decimals;
+
+    CellWriter(DateCodec dates, DecimalClass decimals) {
+        this.dates = dates;
+        this.decimals = decimals;
+    }
+
+    Cell of(@Nullable Object value) throws SQLException {
         if (value == null) {
             return Cells.NULL;
-        } else if (value instanceof Long || value instanceof Integer || value instanceof Short) {
-            return Cells.of(((Number) value).longValue());
-        } else if (value instanceof Double || value instanceof Float) {
-            return Cells.of(((Number) value).doubleValue());
-        } else if (value instanceof Boolean truth) {
-            return Cells.of(truth ? 1 : 0);
-        } else if (value instanceof byte[] bytes) {
-            return Cells.of(bytes);
-        } else if (value instanceof java.util.Date date) {
-            return dates.toCell(date, null);
-        } else if (value instanceof Calendar calendar) {
-            return dates.toCell(calendar.getTime(), calendar);
-        } else if (value instanceof Blob blob) {
-            return ofBytes(blob.getBinaryStream(), blob.length());
-        } else if (value instanceof Clob clob) {
-            return ofCharacters(clob.getCharacterStream(), clob.length());
-        } else if (value instanceof InputStream stream) {
-            return ofBytes(stream, TO_END);
-        } else if (value instanceof Reader reader) {
-            return ofCharacters(reader, TO_END);
-        } else if (value.getClass().isArray()) {
-            throw SqlErrors.unsupported("arrays other than byte[]");
         }
-        return Cells.of(value.toString());
+        return switch (value) {
+            case String text -> ofText(text);
+            case Long _, Integer _, Short _, Byte _ -> Cells.of(((Number) value).longValue());
+            case Double _, Float _ -> ofReal(((Number) value).doubleValue());
+            case Boolean truth -> Cells.of(truth ? 1 : 0);
+            case byte[] bytes -> Cells.of(bytes);
+            case BigDecimal number -> ofDecimal(number);
+            case BigInteger number -> ofDecimal(new BigDecimal(number));
+            case java.util.Date date -> dates.toCell(date, null);
+            case Instant _,
+                    LocalDate _,
+                    LocalTime _,
+                    LocalDateTime _,
+                    OffsetTime _,
+                    OffsetDateTime _,
+                    ZonedDateTime _ -> dates.toCell((Temporal) value);
+            case Enum<?> _, Character _, CharSequence _, URL _ -> ofText(value.toString());
+            case UUID _, Duration _, Period _, Year _, YearMonth _, MonthDay _, ZoneId _ -> Cells.of(value.toString());
+            case Calendar calendar -> dates.toCell(calendar.getTime(), calendar);
+            case Blob blob -> ofBytes(blob.getBinaryStream(), blob.length());
+            case Clob clob -> ofCharacters(clob.getCharacterStream(), clob.length());
+            case InputStream stream -> ofBytes(stream, TO_END);
+            case Reader reader -> ofCharacters(reader, TO_END);
+            case Number number -> ofDecimal(CellNumbers.toDecimal(Cells.of(number.toString())));
+            default ->
+                throw SqlErrors.unsupported("parameters of the type "
+                        + value.getClass().getTypeName() + ": convert the value to a string, a number or a byte[]");
+        };
+    }
+
+    static Cell ofReal(double value) throws SQLException {
+        if (Double.isNaN(value)) {
+            throw SqlErrors.of("22003", "cannot store NaN, which SQLite would turn into NULL: pass NULL or a number");
+        }
+        return Cells.of(value);
+    }
+
+    static Cell ofText(String text) throws SQLException {
+        if (hasSurrogate(text) && !StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
+            throw SqlErrors.of(
+                    "22021",
+                    "cannot store a string with half of a surrogate pair, because UTF-8 cannot encode it: cut strings"
+                            + " only between code points");
+        }
+        return Cells.of(text);
+    }
+
+    private static boolean hasSurrogate(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (Character.isSurrogate(text.charAt(i))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /**
+     * Prefers the storage class that the number has as a literal, so that {@code 10 / ?} is 2.5 for 4.00. A whole
+     * number beyond 2^53 must be a long if it can, because SQLite compares the binary value of a REAL.
+     */
+    Cell ofDecimal(BigDecimal value) throws SQLException {
+        if (decimals == DecimalClass.TEXT) {
+            return Cells.of(value.toString());
+        }
+        double real = value.doubleValue();
+        if (value.scale() == 0 || Math.abs(real) >= 0x1p53) {
+            long whole = value.longValue();
+            if (value.compareTo(BigDecimal.valueOf(whole)) == 0) {
+                return Cells.of(whole);
+            }
+        }
+        if (Double.isFinite(real)
+                && ((value.precision() <= REAL_DIGITS && Math.abs(real) >= Double.MIN_NORMAL)
+                        || value.compareTo(BigDecimal.valueOf(real)) == 0)) {
+            return Cells.of(real);
+        }
+        throw SqlErrors.of(
+                "22003",
+                "cannot store a decimal with precision " + value.precision() + " and scale " + value.scale()
+                        + " exactly as an INTEGER or REAL: round it to " + REAL_DIGITS + " digits. For TEXT columns,"
+                        + " set decimalClass=text, but SQL then compares decimals as text");
     }
 
     static Cell ofBytes(@Nullable InputStream stream, long length) throws SQLException {
@@ -56,7 +146,7 @@ final class CellWriter {
     }
 
     static Cell ofUtf8(@Nullable InputStream stream, long length) throws SQLException {
-        return stream == null ? Cells.NULL : Cells.of(new String(read(stream, length), StandardCharsets.UTF_8));
+        return stream == null ? Cells.NULL : Cells.of(CellReader.text(Cells.of(read(stream, length))));
     }
 
     private static byte[] read(InputStream stream, long length) throws SQLException {
@@ -91,7 +181,7 @@ final class CellWriter {
         } catch (IOException e) {
             throw unreadable(e);
         }
-        return Cells.of(text.toString());
+        return ofText(text.toString());
     }
 
     private static SQLException unreadable(IOException cause) {

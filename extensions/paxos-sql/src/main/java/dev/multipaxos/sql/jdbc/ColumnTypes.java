@@ -4,7 +4,6 @@ import dev.multipaxos.sql.proto.SqlProto.Cell;
 import java.sql.Types;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 
 /** Derives a column's JDBC type from its declared type and its current value, as sqlite-jdbc does. */
 final class ColumnTypes {
@@ -72,8 +71,11 @@ final class ColumnTypes {
     }
 
     static String className(Cell value) {
-        return value.hasBlob() || CellReader.isNull(value)
-                ? Object.class.getName()
-                : Objects.requireNonNull(CellReader.toObject(value)).getClass().getName();
+        return switch (value.getValueCase()) {
+            case INTEGER -> (value.getInteger() == (int) value.getInteger() ? Integer.class : Long.class).getName();
+            case REAL -> Double.class.getName();
+            case TEXT, RAW_TEXT -> String.class.getName();
+            case BLOB, VALUE_NOT_SET -> Object.class.getName();
+        };
     }
 }

@@ -4,212 +4,205 @@ import dev.multipaxos.sql.proto.SqlProto.Cell;
 import dev.multipaxos.sql.sqlite.Cells;
 import java.sql.SQLException;
 import java.sql.Timestamp;
-import java.text.ParseException;
-import java.time.DateTimeException;
 import java.time.Instant;
-import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
-import java.time.ZoneId;
+import java.time.OffsetTime;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
-import java.time.format.DateTimeFormatter;
-import java.time.format.DateTimeFormatterBuilder;
-import java.time.temporal.TemporalAccessor;
-import java.time.temporal.TemporalQueries;
+import java.time.temporal.Temporal;
 import java.util.Calendar;
 import java.util.GregorianCalendar;
-import java.util.Locale;
-import java.util.Objects;
 import java.util.TimeZone;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteConfig.DateClass;
 import org.sqlite.SQLiteConfig.DatePrecision;
-import org.sqlite.date.FastDateFormat;
 
-/** Converts dates and times to and from SQLite values, in the formats of sqlite-jdbc. Immutable. */
+/**
+ * Converts dates and times to and from SQLite values. The types of {@code java.sql} have the formats of sqlite-jdbc,
+ * and those of {@code java.time} are {@link IsoText}. Callers do not pass NULL to be read. Immutable.
+ */
 @SuppressWarnings("JavaUtilDate")
 final class DateCodec {
     private static final double MILLIS_PER_DAY = 86_400_000;
     private static final double JULIAN_DAY_OF_EPOCH = 2_440_587.5;
     private static final double JULIAN_DAY_MAX = 5_373_484.5; // the end of the year 9999, as in SQLite
-    private static final Pattern ISO_DATE = Pattern.compile("[0-9]{4}-[0-9]{2}-[0-9]{2}");
 
-    /** The text of SQLite's date functions and of {@code java.time}: a date, a time or both, and an optional zone. */
-    private static final DateTimeFormatter ISO = new DateTimeFormatterBuilder()
-            .appendOptional(DateTimeFormatter.ISO_LOCAL_DATE)
-            .appendPattern("['T'][ ]")
-            .appendOptional(DateTimeFormatter.ISO_LOCAL_TIME)
-            .appendPattern("[ ][XXXXX][XXXX][X]['['VV']']")
-            .toFormatter(Locale.ROOT);
-
-    /** The language of a pattern's months and days. The root locale has no full names for them. */
-    private static final Locale LOCALE = Locale.US;
+    /** The milliseconds of a later year do not fit into a long. */
+    private static final int MAX_TIMESTAMP_YEAR = 292_000_000;
 
     private final DateClass storage;
     private final long millisPerUnit;
-    private final String pattern;
+    private final DatePattern pattern;
 
     /** Creates a codec. It throws {@link IllegalArgumentException} if the pattern is malformed. */
     DateCodec(DateClass storage, DatePrecision precision, String pattern) {
         this.storage = storage;
         this.millisPerUnit = precision == DatePrecision.SECONDS ? 1_000 : 1;
-        this.pattern = FastDateFormat.getInstance(pattern, zone(null), LOCALE).getPattern();
+        this.pattern = new DatePattern(pattern);
     }
 
-    Cell toCell(java.util.@Nullable Date date, @Nullable Calendar calendar) {
+    Cell toCell(java.util.@Nullable Date date, @Nullable Calendar calendar) throws SQLException {
         if (date == null) {
             return Cells.NULL;
         }
         long millis = date.getTime();
         return switch (storage) {
-            case INTEGER -> Cells.of(millis / millisPerUnit);
-            case REAL -> Cells.of(millis / MILLIS_PER_DAY + JULIAN_DAY_OF_EPOCH);
-            case TEXT ->
-                Cells.of(FastDateFormat.getInstance(pattern, zone(calendar), LOCALE)
-                        .format(millis));
+            case INTEGER -> Cells.of(Math.floorDiv(millis, millisPerUnit));
+            case TEXT -> Cells.of(pattern.format(millis, zone(calendar)));
+            case REAL -> {
+                double day = millis / MILLIS_PER_DAY + JULIAN_DAY_OF_EPOCH;
+                if (!isJulianDay(day)) {
+                    throw SqlErrors.of(
+                            "22008",
+                            "cannot store a date outside the years 4713 BC to 9999 with dateClass=real: use NULL or a"
+                                    + " date within those years");
+                }
+                yield Cells.of(day);
+            }
         };
     }
 
-    /** {@return the point in time; null for NULL and empty text} The calendar's zone applies if the value has none. */
-    @Nullable
-    Timestamp toTimestamp(Cell cell, @Nullable Calendar calendar) throws SQLException {
-        if (isAbsent(cell)) {
-            return null;
-        } else if (cell.hasInteger()) {
-            return new Timestamp(cell.getInteger() * millisPerUnit);
-        } else if (cell.hasReal()) {
-            if (cell.getReal() < 0 || cell.getReal() >= JULIAN_DAY_MAX) {
-                throw SqlErrors.of(
-                        "22008",
-                        "cannot read " + CellReader.describe(cell)
-                                + " as a date: a REAL must be a Julian day. Store dates in a column of another type, or set dateClass=real");
-            }
-            long millis = Math.round((cell.getReal() - JULIAN_DAY_OF_EPOCH) * MILLIS_PER_DAY);
-            return storage == DateClass.REAL
-                    ? new Timestamp(millis)
-                    : inZone(LocalDateTime.ofInstant(Instant.ofEpochMilli(millis), ZoneOffset.UTC), zone(calendar));
-        }
-        TemporalAccessor iso = parseIso(cell);
-        if (iso != null) {
-            ZoneId zone = iso.query(TemporalQueries.zone());
-            return zone == null
-                    ? inZone(local(iso), zone(calendar))
-                    : Timestamp.from(zoned(iso, zone).toInstant());
-        }
-        Timestamp parsed = parsePattern(cell, zone(calendar));
-        if (parsed == null) {
+    Cell toCell(Temporal value) throws SQLException {
+        Cell cell = Cells.of(IsoText.format(value));
+        if (!pattern.isDefault() && iso(cell, null) == null) {
             throw SqlErrors.of(
                     "22007",
-                    "cannot read " + CellReader.describe(cell)
-                            + " as a date or time: it matches neither ISO 8601 nor the dateStringFormat " + pattern);
+                    "cannot store this " + value.getClass().getName() + ", because its ISO 8601 text means another"
+                            + " time in the dateStringFormat " + pattern + ": pass a Date, Time or Timestamp");
+        }
+        return cell;
+    }
+
+    /** {@return the point in time} The calendar's zone applies if the value has none. */
+    Timestamp toTimestamp(Cell cell, @Nullable Calendar calendar) throws SQLException {
+        if (cell.hasText() && !pattern.isDefault()) {
+            Timestamp written = pattern.parseExact(cell.getText(), zone(calendar));
+            if (written != null) {
+                return written;
+            }
+        }
+        IsoText iso = iso(cell, calendar);
+        return iso == null ? fromStorage(cell, calendar) : fromIso(cell, iso, calendar);
+    }
+
+    /** {@return the date and time of ISO text as written, and those of other values in the default zone} */
+    LocalDateTime toLocal(Cell cell) throws SQLException {
+        return local(cell, withDate(cell, iso(cell, null)));
+    }
+
+    LocalTime toLocalTime(Cell cell) throws SQLException {
+        return local(cell, iso(cell, null)).toLocalTime();
+    }
+
+    /** {@return the point in time, in the zone that ISO text specifies, or else in the default zone} */
+    ZonedDateTime toZoned(Cell cell) throws SQLException {
+        return zoned(cell, withDate(cell, iso(cell, null)));
+    }
+
+    OffsetTime toOffsetTime(Cell cell) throws SQLException {
+        return OffsetTime.from(zoned(cell, iso(cell, null)));
+    }
+
+    private static @Nullable IsoText withDate(Cell cell, @Nullable IsoText iso) throws SQLException {
+        if (iso != null && iso.date() == null) {
+            throw CellReader.cannotConvert("22007", cell, "a date: it is only a time of day");
+        }
+        return iso;
+    }
+
+    @SuppressWarnings("PlatformDefault") // JDBC specifies the default time zone.
+    private LocalDateTime local(Cell cell, @Nullable IsoText iso) throws SQLException {
+        return iso == null ? fromStorage(cell, null).toLocalDateTime() : iso.local();
+    }
+
+    private ZonedDateTime zoned(Cell cell, @Nullable IsoText iso) throws SQLException {
+        ZonedDateTime written = iso == null ? null : iso.zoned();
+        if (written != null) {
+            return written;
+        }
+        Timestamp timestamp = iso == null ? fromStorage(cell, null) : fromIso(cell, iso, null);
+        return timestamp.toInstant().atZone(zone(null).toZoneId());
+    }
+
+    /**
+     * {@return the fields of ISO text; null for other values} Text is not ISO if the pattern writes exactly that text
+     * for another time, as {@code yyyy-dd-MM} does.
+     */
+    private @Nullable IsoText iso(Cell cell, @Nullable Calendar calendar) throws SQLException {
+        IsoText iso = cell.hasText() ? IsoText.parse(cell.getText()) : null;
+        if (iso == null || pattern.isDefault()) {
+            return iso;
+        }
+        Timestamp written = pattern.parseExact(cell.getText(), zone(calendar));
+        if (written == null && iso.offset() != null) {
+            written = pattern.parseExact(cell.getText(), TimeZone.getTimeZone(iso.offset()));
+        }
+        return written == null || written.equals(fromIso(cell, iso, calendar)) ? iso : null;
+    }
+
+    private static Timestamp fromIso(Cell cell, IsoText iso, @Nullable Calendar calendar) throws SQLException {
+        LocalDateTime local = iso.local();
+        if (Math.abs(local.getYear()) > MAX_TIMESTAMP_YEAR) {
+            throw outOfRange(cell);
+        }
+        ZonedDateTime zoned = iso.zoned();
+        return zoned == null ? inZone(local, zone(calendar)) : Timestamp.from(zoned.toInstant());
+    }
+
+    /**
+     * Converts a value other than ISO text. A column may have changed the storage class of what was written, so a
+     * number has the meaning that it has in the connection's {@code dateClass}, if it has one there.
+     */
+    private Timestamp fromStorage(Cell cell, @Nullable Calendar calendar) throws SQLException {
+        if (!cell.hasInteger() && !cell.hasReal()) {
+            return matched(cell, pattern.parse(cell.getText(), zone(calendar)));
+        } else if (storage == DateClass.TEXT && pattern.writesNumbers()) {
+            return matched(cell, pattern.parseNumber(cell, zone(calendar)));
+        } else if (cell.hasReal() || (storage == DateClass.REAL && isJulianDay((double) cell.getInteger()))) {
+            return fromJulianDay(cell, calendar);
+        }
+        try {
+            return new Timestamp(Math.multiplyExact(cell.getInteger(), millisPerUnit));
+        } catch (ArithmeticException e) {
+            throw outOfRange(cell);
+        }
+    }
+
+    private Timestamp matched(Cell cell, @Nullable Timestamp parsed) throws SQLException {
+        if (parsed == null) {
+            throw CellReader.cannotConvert(
+                    "22007", cell, "a date or time: it matches neither ISO 8601 nor the dateStringFormat " + pattern);
         }
         return parsed;
     }
 
-    /**
-     * {@return the local date and time; null for NULL and empty text} They are taken from the text as written if
-     * possible, and otherwise computed in the default zone.
-     */
-    @SuppressWarnings("PlatformDefault") // JDBC specifies the default time zone.
-    @Nullable
-    LocalDateTime toLocal(Cell cell) throws SQLException {
-        TemporalAccessor iso = parseIso(cell);
-        if (iso != null) {
-            return local(iso);
+    private Timestamp fromJulianDay(Cell cell, @Nullable Calendar calendar) throws SQLException {
+        double day = CellNumbers.toDouble(cell);
+        if (!isJulianDay(day)) {
+            throw CellReader.cannotConvert(
+                    "22008",
+                    cell,
+                    "a date: a REAL must be a Julian day. Store dates in a column of another type, or set"
+                            + " dateClass=real");
         }
-        Timestamp timestamp = toTimestamp(cell, null);
-        return timestamp == null ? null : timestamp.toLocalDateTime();
+        long millis = Math.round((day - JULIAN_DAY_OF_EPOCH) * MILLIS_PER_DAY);
+        return storage == DateClass.REAL
+                ? new Timestamp(millis)
+                : inZone(LocalDateTime.ofInstant(Instant.ofEpochMilli(millis), ZoneOffset.UTC), zone(calendar));
     }
 
-    /** {@return the point in time, in the zone that the text specifies, or else in the default zone} */
-    @Nullable
-    ZonedDateTime toZoned(Cell cell) throws SQLException {
-        TemporalAccessor iso = parseIso(cell);
-        ZoneId zone = iso == null ? null : iso.query(TemporalQueries.zone());
-        if (iso != null && zone != null) {
-            return zoned(iso, zone);
-        }
-        Timestamp timestamp = toTimestamp(cell, null);
-        return timestamp == null
-                ? null
-                : timestamp.toInstant().atZone(zone(null).toZoneId());
+    private static boolean isJulianDay(double day) {
+        return day >= 0 && day < JULIAN_DAY_MAX;
     }
 
-    private static boolean isAbsent(Cell cell) {
-        return CellReader.isNull(cell) || (cell.hasText() && cell.getText().isEmpty());
-    }
-
-    /** {@return the fields of ISO text; null for other values, and for text that matches a custom pattern} */
-    private @Nullable TemporalAccessor parseIso(Cell cell) throws SQLException {
-        boolean isCustom = !pattern.equals(SQLiteConfig.DEFAULT_DATE_STRING_FORMAT);
-        if (!cell.hasText() || (isCustom && parsePattern(cell, zone(null)) != null)) {
-            return null;
-        }
-        checkDateExists(cell);
-        try {
-            TemporalAccessor fields = ISO.parse(cell.getText());
-            boolean isEmpty = fields.query(TemporalQueries.localDate()) == null
-                    && fields.query(TemporalQueries.localTime()) == null;
-            return isEmpty ? null : fields;
-        } catch (DateTimeException e) {
-            return null;
-        }
-    }
-
-    /** Rejects a date such as 31 February, which both the ISO and the pattern parser would silently change. */
-    private static void checkDateExists(Cell cell) throws SQLException {
-        Matcher date = ISO_DATE.matcher(cell.getText());
-        try {
-            if (date.lookingAt()) {
-                LocalDate unused = LocalDate.parse(date.group());
-            }
-        } catch (DateTimeException e) {
-            throw SqlErrors.of(
-                    "22008", "cannot read " + CellReader.describe(cell) + " as a date: there is no such day");
-        }
-    }
-
-    private @Nullable Timestamp parsePattern(Cell cell, TimeZone zone) {
-        Timestamp parsed = parsePattern(cell, zone, LOCALE);
-        return parsed != null ? parsed : parsePattern(cell, zone, localLanguage());
-    }
-
-    /** {@return the default locale, with the Gregorian calendar, in which all text is written} */
-    @SuppressWarnings("PlatformDefault") // Earlier versions and sqlite-jdbc write the names of months in this language.
-    private static Locale localLanguage() {
-        return new Locale.Builder()
-                .setLanguageTag(Locale.getDefault().toLanguageTag())
-                .setUnicodeLocaleKeyword("ca", "gregory")
-                .build();
-    }
-
-    private @Nullable Timestamp parsePattern(Cell cell, TimeZone zone, Locale locale) {
-        try {
-            return new Timestamp(FastDateFormat.getInstance(pattern, zone, locale)
-                    .parse(cell.getText())
-                    .getTime());
-        } catch (ParseException | NumberFormatException e) {
-            return null;
-        }
-    }
-
-    private static LocalDateTime local(TemporalAccessor fields) {
-        return LocalDateTime.of(
-                Objects.requireNonNullElse(fields.query(TemporalQueries.localDate()), LocalDate.EPOCH),
-                Objects.requireNonNullElse(fields.query(TemporalQueries.localTime()), LocalTime.MIDNIGHT));
-    }
-
-    private static ZonedDateTime zoned(TemporalAccessor fields, ZoneId zone) {
-        return ZonedDateTime.ofLocal(local(fields), zone, fields.query(TemporalQueries.offset()));
+    private static SQLException outOfRange(Cell cell) {
+        return CellReader.cannotConvert("22008", cell, "a Timestamp, whose range is too small");
     }
 
     /** Uses the calendar of {@link Timestamp}, which differs from that of {@code java.time} for historical dates. */
     private static Timestamp inZone(LocalDateTime time, TimeZone zone) {
-        Calendar calendar = new GregorianCalendar(zone, LOCALE);
+        Calendar calendar = new GregorianCalendar(zone, DatePattern.LOCALE);
         calendar.clear();
         calendar.set(
                 time.getYear(),

@@ -9,7 +9,7 @@ import java.util.List;
 
 /**
  * Describes the parameters of a statement. They have no declared types, so each is reported with the type of its
- * current value.
+ * current value. NULL has the type OTHER, with which {@code setObject} converts nothing.
  */
 final class JdbcParameterMetaData extends JdbcWrapper implements ParameterMetaData {
     private final List<Cell> values;
@@ -31,7 +31,7 @@ final class JdbcParameterMetaData extends JdbcWrapper implements ParameterMetaDa
     @Override
     public int getParameterType(int parameter) throws SQLException {
         Cell value = value(parameter);
-        return CellReader.isNull(value) ? Types.VARCHAR : ColumnTypes.type("REAL", value);
+        return CellReader.isNull(value) ? Types.OTHER : ColumnTypes.type("REAL", value);
     }
 
     @Override

@@ -43,6 +43,7 @@ public final class JdbcSettings {
             "foreignKeys",
             "legacyAlterTable",
             "recursiveTriggers",
+            "decimalClass",
             "dateClass",
             "datePrecision",
             "dateStringFormat");
@@ -82,6 +83,7 @@ public final class JdbcSettings {
     private final @Nullable Tls tls;
     private final boolean isInsecure;
     private final DateCodec dates;
+    private final CellWriter writer;
 
     private JdbcSettings(String base, List<String> servers, String query, Properties properties) throws SQLException {
         this.servers = servers;
@@ -121,6 +123,7 @@ public final class JdbcSettings {
             }
         }
         dates = parseDates();
+        writer = new CellWriter(dates, choice("decimalClass", CellWriter.DecimalClass.NUMBER));
     }
 
     /** Parses a URL. A setting in the URL overrides the property of the same name. */
@@ -350,6 +353,10 @@ public final class JdbcSettings {
 
     DateCodec dates() {
         return dates;
+    }
+
+    CellWriter writer() {
+        return writer;
     }
 
     /** {@return the warning about each pragma among the properties that has no effect, by the pragma's name} */

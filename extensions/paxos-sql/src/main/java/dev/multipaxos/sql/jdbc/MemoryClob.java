@@ -57,6 +57,9 @@ final class MemoryClob implements NClob {
 
     @Override
     public InputStream getAsciiStream() throws SQLException {
+        if (!StandardCharsets.US_ASCII.newEncoder().canEncode(text())) {
+            throw SqlErrors.of("22021", "the text has characters that are not ASCII: use getCharacterStream");
+        }
         return new ByteArrayInputStream(text().toString().getBytes(StandardCharsets.US_ASCII));
     }
 

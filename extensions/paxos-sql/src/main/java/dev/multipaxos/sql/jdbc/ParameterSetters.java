@@ -10,6 +10,7 @@ import java.sql.Array;
 import java.sql.Blob;
 import java.sql.Clob;
 import java.sql.Date;
+import java.sql.JDBCType;
 import java.sql.NClob;
 import java.sql.PreparedStatement;
 import java.sql.Ref;
@@ -22,13 +23,15 @@ import java.sql.Timestamp;
 import java.util.Calendar;
 import org.jspecify.annotations.Nullable;
 
-/** The setters of a prepared statement. Like those of sqlite-jdbc, they ignore the SQL types that callers pass. */
+/** The setters of a prepared statement. A refused value leaves its parameter unchanged. */
 abstract class ParameterSetters extends JdbcStatement implements PreparedStatement {
     private final DateCodec dates;
+    private final CellWriter writer;
 
     ParameterSetters(JdbcConnection connection) {
         super(connection, true);
         this.dates = connection.settings().dates();
+        this.writer = connection.settings().writer();
     }
 
     /** Sets a parameter. Parameters are numbered from 1. */
@@ -71,17 +74,17 @@ abstract class ParameterSetters extends JdbcStatement implements PreparedStateme
 
     @Override
     public void setFloat(int parameter, float value) throws SQLException {
-        set(parameter, Cells.of((double) value));
+        set(parameter, CellWriter.ofReal(value));
     }
 
     @Override
     public void setDouble(int parameter, double value) throws SQLException {
-        set(parameter, Cells.of(value));
+        set(parameter, CellWriter.ofReal(value));
     }
 
     @Override
     public void setString(int parameter, @Nullable String value) throws SQLException {
-        set(parameter, value == null ? Cells.NULL : Cells.of(value));
+        set(parameter, value == null ? Cells.NULL : CellWriter.ofText(value));
     }
 
     @Override
@@ -91,7 +94,7 @@ abstract class ParameterSetters extends JdbcStatement implements PreparedStateme
 
     @Override
     public void setBigDecimal(int parameter, @Nullable BigDecimal value) throws SQLException {
-        setObject(parameter, value);
+        set(parameter, value == null ? Cells.NULL : writer.ofDecimal(value));
     }
 
     @Override
@@ -137,27 +140,30 @@ abstract class ParameterSetters extends JdbcStatement implements PreparedStateme
 
     @Override
     public void setObject(int parameter, @Nullable Object value) throws SQLException {
-        set(parameter, CellWriter.of(value, dates));
+        set(parameter, writer.of(value));
     }
 
     @Override
     public void setObject(int parameter, @Nullable Object value, int type) throws SQLException {
-        setObject(parameter, value);
+        setObject(parameter, value, type, TargetTypes.ANY_SCALE);
     }
 
     @Override
     public void setObject(int parameter, @Nullable Object value, int type, int scale) throws SQLException {
-        setObject(parameter, value);
+        set(parameter, new TargetTypes(writer, dates).convert(value, type, scale));
     }
 
     @Override
     public void setObject(int parameter, @Nullable Object value, SQLType type) throws SQLException {
-        setObject(parameter, value);
+        setObject(parameter, value, type, TargetTypes.ANY_SCALE);
     }
 
     @Override
     public void setObject(int parameter, @Nullable Object value, SQLType type, int scale) throws SQLException {
-        setObject(parameter, value);
+        if (!(type instanceof JDBCType standard)) {
+            throw SqlErrors.unsupported("target types other than those of JDBCType");
+        }
+        setObject(parameter, value, standard.getVendorTypeNumber(), scale);
     }
 
     @Override

@@ -54,7 +54,7 @@ abstract class ResultSetGetters extends ReadOnlyResultSet {
 
     @Override
     public boolean getBoolean(int column) throws SQLException {
-        return CellReader.toBoolean(cell(column));
+        return CellNumbers.toBoolean(cell(column));
     }
 
     @Override
@@ -64,7 +64,7 @@ abstract class ResultSetGetters extends ReadOnlyResultSet {
 
     @Override
     public byte getByte(int column) throws SQLException {
-        return CellReader.toByte(cell(column));
+        return CellNumbers.toByte(cell(column));
     }
 
     @Override
@@ -74,7 +74,7 @@ abstract class ResultSetGetters extends ReadOnlyResultSet {
 
     @Override
     public short getShort(int column) throws SQLException {
-        return CellReader.toShort(cell(column));
+        return CellNumbers.toShort(cell(column));
     }
 
     @Override
@@ -84,7 +84,7 @@ abstract class ResultSetGetters extends ReadOnlyResultSet {
 
     @Override
     public int getInt(int column) throws SQLException {
-        return CellReader.toInt(cell(column));
+        return CellNumbers.toInt(cell(column));
     }
 
     @Override
@@ -94,7 +94,7 @@ abstract class ResultSetGetters extends ReadOnlyResultSet {
 
     @Override
     public long getLong(int column) throws SQLException {
-        return CellReader.toLong(cell(column));
+        return CellNumbers.toLong(cell(column));
     }
 
     @Override
@@ -104,7 +104,7 @@ abstract class ResultSetGetters extends ReadOnlyResultSet {
 
     @Override
     public float getFloat(int column) throws SQLException {
-        return (float) getDouble(column);
+        return CellNumbers.toFloat(cell(column));
     }
 
     @Override
@@ -114,7 +114,7 @@ abstract class ResultSetGetters extends ReadOnlyResultSet {
 
     @Override
     public double getDouble(int column) throws SQLException {
-        return CellReader.toDouble(cell(column));
+        return CellNumbers.toDouble(cell(column));
     }
 
     @Override
@@ -124,7 +124,8 @@ abstract class ResultSetGetters extends ReadOnlyResultSet {
 
     @Override
     public @Nullable BigDecimal getBigDecimal(int column) throws SQLException {
-        return CellReader.toDecimal(cell(column));
+        Cell cell = cell(column);
+        return CellReader.isNull(cell) ? null : CellNumbers.toDecimal(cell);
     }
 
     @Override
@@ -167,7 +168,7 @@ abstract class ResultSetGetters extends ReadOnlyResultSet {
 
     @Override
     public @Nullable Date getDate(int column, @Nullable Calendar calendar) throws SQLException {
-        return CellReader.toDate(dates.toTimestamp(cell(column), calendar));
+        return CellReader.toDate(cell(column), calendar, dates);
     }
 
     @Override
@@ -187,7 +188,7 @@ abstract class ResultSetGetters extends ReadOnlyResultSet {
 
     @Override
     public @Nullable Time getTime(int column, @Nullable Calendar calendar) throws SQLException {
-        return CellReader.toTime(dates.toTimestamp(cell(column), calendar));
+        return CellReader.toTime(cell(column), calendar, dates);
     }
 
     @Override
@@ -208,8 +209,7 @@ abstract class ResultSetGetters extends ReadOnlyResultSet {
     @Override
     public @Nullable Timestamp getTimestamp(int column, @Nullable Calendar calendar) throws SQLException {
         Cell cell = cell(column);
-        // Ignore the calendar for a REAL value, as sqlite-jdbc does.
-        return dates.toTimestamp(cell, cell.hasReal() ? null : calendar);
+        return CellReader.isNull(cell) ? null : dates.toTimestamp(cell, calendar);
     }
 
     @Override

@@ -71,8 +71,7 @@ public final class Cells {
         throw new IllegalArgumentException(
                 "an argument has the type " + argument.getClass().getName()
                         + ", which SQLite does not support: pass a number, a string, a byte[], a boolean or null."
-                        + " Store money as an integer number of cents, and a time as the text of an Instant or as its"
-                        + " milliseconds");
+                        + " Store money as an integer number of cents, and a time as its milliseconds since 1970");
     }
 
     /** Converts several arguments. The call {@code update(sql, null)} passes a null array, which means one NULL. */
