@@ -15,17 +15,16 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>If the user's next request may reach another process, send {@link #token} along with that request, for example in
- * a cookie. In the other process, recreate the bookmark with {@link #parse}. A bookmark is only valid in the cluster
- * that it came from.
+ * a cookie. In the other process, recreate the bookmark with {@link #parse}.
  *
  * <p>Each group of a {@link PaxosHost} numbers its slots separately, so a bookmark also records its group. The recorded
  * slot is meaningless in any other group, even in a later group of the same name. Using the bookmark with another group
  * therefore marks the slot as unknown. Reads with the bookmark are then linearizable: they are still correct, but need
  * a majority of the replicas. To avoid that cost, keep one bookmark for each user and group.
  *
- * <p>A member that has not executed the bookmark's slot waits for it. If the slot is ahead of the group's log, as with
- * {@link #at} and the slot of another group, the read therefore fails at its deadline with {@link
- * PaxosException.Unavailable}, whose message names the slot.
+ * <p>A member that has not executed the bookmark's slot waits for it, and asks the leader where the log ends if the
+ * slot does not arrive at once. A bookmark that is ahead of the log, such as one from another cluster, therefore makes
+ * a read linearizable and never blocks it. A bookmark stays usable after a restore or a recovery.
  *
  * <p>This class is thread-safe.
  */

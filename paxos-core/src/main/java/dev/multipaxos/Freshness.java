@@ -40,7 +40,7 @@ public final class Freshness {
 
     /**
      * Requires a state that includes the bookmark's slot. If the member has not applied that slot yet, it delays its
-     * response until it has applied the slot. The response advances the bookmark.
+     * response until it has applied that slot or the whole log. The response advances the bookmark.
      */
     public static Freshness after(Bookmark bookmark) {
         return of(Consistency.LOCAL).andAfter(bookmark);

@@ -60,6 +60,7 @@ public final class PendingReads implements Deadlines.Task {
     private boolean renews; // whether to refresh the read index although no read waits for it
     private final Map<Long, ReadIndexRound> inFlight = new LinkedHashMap<>(); // by token
     private final List<ReadTask> ready = new ArrayList<>(); // passed to the apply thread; kept to enforce deadlines
+    private final List<BookmarkedRead> ahead = new ArrayList<>(); // passed on too; the next poll asks for a read index
     private long lastToken;
     private int requestedLeader; // the leader to which the last request was sent
     private boolean pausing;
@@ -100,7 +101,7 @@ public final class PendingReads implements Deadlines.Task {
             case QUORUM -> leaderless.add(read);
             case LOCAL -> {
                 if (read.terms().ageNanos() == 0) {
-                    ready(read, 0, PendingReads::always);
+                    serveLocally(read, 0);
                 } else {
                     serveByAge(read);
                 }
@@ -116,9 +117,25 @@ public final class PendingReads implements Deadlines.Task {
         long ageNanos = read.terms().ageNanos();
         if (lastReadIndex.isYounger(ageNanos)) {
             renews |= !lastReadIndex.isYounger(ageNanos / 2);
-            ready(read, lastReadIndex.slot(), PendingReads::always);
+            serveLocally(read, lastReadIndex.slot());
         } else {
             waiting.add(read);
+        }
+    }
+
+    /**
+     * Serves a read once a slot and the read's bookmark are executed. A bookmark from this log usually arrives before
+     * the next poll, so only a read that is still waiting then asks for a read index.
+     */
+    private void serveLocally(ReadTask read, long slot) {
+        long needed = Math.max(slot, read.terms().afterSlot());
+        if (needed == slot || needed <= apply.executedUpTo()) {
+            ready(read, needed, PendingReads::always);
+        } else {
+            BookmarkedRead bookmarked = new BookmarkedRead(read);
+            ahead.add(bookmarked);
+            ready.add(read);
+            apply.read(needed, bookmarked, PendingReads::always);
         }
     }
 
@@ -262,9 +279,10 @@ public final class PendingReads implements Deadlines.Task {
         return true;
     }
 
+    /** Passes a read to the apply thread. A read index covers all that the caller has seen, also a bookmark. */
     private void ready(ReadTask read, long slot, BooleanSupplier mayRespond) {
         ready.add(read);
-        apply.read(Math.max(slot, read.terms().afterSlot()), read, mayRespond);
+        apply.read(slot, read, mayRespond);
     }
 
     private void refuse(ReadIndexRequester readIndexRequester, int leader) {
@@ -300,10 +318,12 @@ public final class PendingReads implements Deadlines.Task {
     @Override
     public void onDeadline(long nowNanos) {
         retryRequests(requestedNanos -> nowNanos - requestedNanos > retryNanos && isLost(requestedNanos, nowNanos));
+        ready.removeIf(read -> over(read, nowNanos, true)); // first, because its message names the bookmark
+        waiting.addAll(ahead);
+        ahead.clear();
         waiting.removeIf(read -> over(read, nowNanos, false));
         inFlight.values()
                 .forEach(readIndexRound -> readIndexRound.reads().removeIf(read -> over(read, nowNanos, false)));
-        ready.removeIf(read -> over(read, nowNanos, true));
         if (!waiting.isEmpty()
                 || !requesters.isEmpty()
                 || !inFlight.isEmpty()
@@ -364,6 +384,7 @@ public final class PendingReads implements Deadlines.Task {
         leaderless.clear();
         inFlight.clear();
         ready.clear();
+        ahead.clear();
     }
 
     /** Makes a follower request a read index in the next turn, even if no read waits for one. */

@@ -44,12 +44,13 @@ class FreshnessTest {
         }
     }
 
-    /** The bookmark requires a slot that the member has not executed yet. */
+    /** The bookmark requires a slot that the member has not executed, and no leader can tell where the log ends. */
     @Test
     void a_read_with_an_unreached_bookmark_fails_and_reports_the_executed_and_the_required_slot() {
-        try (Cluster cluster = new Cluster(1).startAll()) {
+        try (Cluster cluster = new Cluster(2).startAll()) {
             Bookmark seen = new Bookmark();
             cluster.node(1).propose(1L, seen).join();
+            cluster.node(2).close();
             Bookmark far = Bookmark.at(seen.slot() + 1_000_000);
             assertThatThrownBy(() -> reader(cluster, 1)
                             .read(Freshness.after(far), counter -> counter.sum, SHORT)

@@ -152,11 +152,28 @@ class GroupHandleTest {
     }
 
     @Test
-    @Tag("slow")
-    void a_read_with_a_bookmark_ahead_of_the_log_fails_with_an_error_that_names_the_slot() {
+    void a_read_with_a_bookmark_ahead_of_the_log_sees_every_acknowledged_command() {
         Bookmark ahead = new Bookmark();
         group.propose("add", ahead).join();
         ahead.raise(1_000_000);
+
+        for (Freshness each : List.of(
+                Freshness.of(Consistency.LOCAL),
+                Freshness.of(Consistency.LINEARIZABLE),
+                Freshness.of(Consistency.QUORUM),
+                Freshness.within(Duration.ofDays(1)))) {
+            long written = group.propose("add", ahead).join();
+            assertThat(caller.count(each.andAfter(ahead))).isEqualTo(written);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void without_a_majority_a_bookmark_ahead_of_the_log_fails_with_an_error_that_names_the_slot() {
+        Bookmark ahead = new Bookmark();
+        group.propose("add", ahead).join();
+        ahead.raise(1_000_000);
+        stopMajority();
 
         assertThat(failure(caller.reads().read(Freshness.after(ahead), "count", Duration.ofMillis(300))))
                 .isInstanceOf(PaxosException.Unavailable.class)
@@ -235,8 +252,8 @@ class GroupHandleTest {
 
     @Test
     void closing_ends_pending_calls_watches_and_later_calls() {
-        Bookmark ahead = Bookmark.at(1_000_000);
-        CompletableFuture<Long> pending = caller.reads().read(Freshness.after(ahead), "count", LONG);
+        stopMajority();
+        CompletableFuture<Long> pending = caller.reads().read(Freshness.of(Consistency.LINEARIZABLE), "count", LONG);
         Watch watch = caller.watches().watch("count", count -> {});
 
         caller.close().run();

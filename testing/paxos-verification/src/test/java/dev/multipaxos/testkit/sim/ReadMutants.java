@@ -59,8 +59,8 @@ final class ReadMutants {
                                 "calls/PendingReads",
                                 "BOOKMARK_PASSED_OVER",
                                 "a read runs before the node has executed the slot that the read's bookmark names",
-                                "apply.read(Math.max(slot, read.terms().afterSlot()), read, mayRespond);",
-                                "apply.read(slot, read, mayRespond);")
+                                "long needed = Math.max(slot, read.terms().afterSlot());",
+                                "long needed = slot;")
                         .foundBy(
                                 "testkit.FreshnessTest"
                                         + ".a_read_with_an_unreached_bookmark_fails_and_reports_the_executed_and_the_required_slot"));

@@ -237,7 +237,7 @@ final class RuntimeMutants {
                         "calls/PendingReads",
                         "READ_BEFORE_EXECUTED",
                         "a read runs before the state machine has executed the log up to the read index",
-                        "apply.read(Math.max(slot, read.terms().afterSlot()), read, mayRespond);",
+                        "apply.read(slot, read, mayRespond);",
                         "apply.read(0, read, mayRespond);"),
                 sender(
                         "SessionSender",
