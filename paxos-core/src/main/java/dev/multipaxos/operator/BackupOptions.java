@@ -1,6 +1,7 @@
 package dev.multipaxos.operator;
 
 import dev.multipaxos.operator.backup.BackupSettings;
+import dev.multipaxos.operator.backup.BackupSettings.Moment;
 import java.util.function.Consumer;
 
 /** The options for taking a backup. Instances are immutable. */
@@ -14,10 +15,11 @@ public final class BackupOptions {
     /**
      * {@return the default options} A quorum must confirm that the backup is up to date. The backup is not encrypted,
      * and is therefore refused with {@link dev.multipaxos.PaxosException.NotExecuted} if a member reports at
-     * its start that it encrypts its files.
+     * its start that it encrypts its files. A backup of hosts {@linkplain #withConsistentGroups tries} to capture all
+     * groups at the same moment.
      */
     public static BackupOptions defaults() {
-        return new BackupOptions(new BackupSettings(null, false, false, report -> {}));
+        return new BackupOptions(new BackupSettings(null, false, Moment.ATTEMPTED, report -> {}));
     }
 
     /**
@@ -45,14 +47,17 @@ public final class BackupOptions {
 
     /**
      * Sets whether a full backup of a cluster of hosts, which runs many groups, must capture all groups at the same
-     * moment. To achieve this, the hosts pause the commands of all groups briefly. A cluster that runs
-     * {@code paxos-ranges} is always backed up in this way, and a stale backup never is. The option has no effect on a
-     * single group.
+     * moment. To achieve this, the hosts pause the commands of all groups. A cluster that runs {@code paxos-ranges} is
+     * always backed up as with true, and a stale backup as with false. The option has no effect on a single group.
      *
-     * @param wanted if false, each group is copied at a slightly different moment
+     * <p>Without this option, {@link Operator#backUp} tries with up to four pauses of at most 0.6 s, and {@link
+     * Operator#follow} behaves as with false.
+     *
+     * @param wanted if true, the pauses grow to several seconds if necessary, and no backup is written if they fail
+     *     too. If false, nothing is paused, and a restore of all groups needs {@link Restoration#allowDifferentMoments}
      */
     public BackupOptions withConsistentGroups(boolean wanted) {
-        return new BackupOptions(settings.withConsistentGroups(wanted));
+        return new BackupOptions(settings.withMoment(wanted ? Moment.REQUIRED : Moment.IGNORED));
     }
 
     /**

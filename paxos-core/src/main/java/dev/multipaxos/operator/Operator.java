@@ -468,7 +468,9 @@ public final class Operator implements AutoCloseable {
      * to lagging members.
      *
      * <p>A backup of hosts covers all groups, or only the group that was selected with {@link #group}. It fails, and
-     * names the groups, if some groups cannot be copied.
+     * names the groups, if some groups cannot be copied. By default it {@linkplain BackupOptions#withConsistentGroups
+     * tries} to capture all groups at the same moment. If only that fails, the file is kept and marked, and this method
+     * throws {@link PaxosException.Unavailable}.
      *
      * @param members the addresses of some members, as {@code host:port}
      * @param file a file that does not exist yet
@@ -490,10 +492,20 @@ public final class Operator implements AutoCloseable {
                     () -> BackupWriter.of(requests, members, options.settings()).toFile(unfinished, lease));
             requireAbsent(file);
             PrivateFiles.rename(unfinished, file);
-            return taken.result();
+            return resultOf(taken, file.toString());
         } finally {
             FileChanges.deleteIfExists(unfinished);
         }
+    }
+
+    private static BackupResult resultOf(BackupWriter.Taken taken, String backup) {
+        if (!taken.missedMoment().isEmpty()) {
+            throw new PaxosException.Unavailable(backup + " was written, but its groups are from different moments: "
+                    + taken.missedMoment()
+                    + "\nEach group is complete, but restoring them together needs --allow-different-moments. Take"
+                    + " another backup, with longer pauses (--consistent) if necessary");
+        }
+        return taken.result();
     }
 
     private static void requireAbsent(Path file) throws IOException {
@@ -515,9 +527,9 @@ public final class Operator implements AutoCloseable {
      */
     public BackupResult backUp(List<String> members, OutputStream out, BackupOptions options) throws IOException {
         try (BackupLease lease = new BackupLease(requests)) {
-            return Denials.reported(() -> BackupWriter.of(requests, members, options.settings())
-                    .write(out, null, lease)
-                    .result());
+            BackupWriter.Taken taken = Denials.reported(
+                    () -> BackupWriter.of(requests, members, options.settings()).write(out, null, lease));
+            return resultOf(taken, "the backup");
         }
     }
 

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -78,8 +79,10 @@ final class BackupCommand implements Callable<Integer> {
 
     @Option(
             names = "--consistent",
-            description = "for hosts: pause all groups briefly, so that the backup has the state of one moment")
-    private boolean consistent;
+            negatable = true,
+            description = "for hosts: pause all groups for as long as it takes to capture one moment, or never pause"
+                    + " them. By default a backup tries with brief pauses, and --follow does not pause")
+    private @Nullable Boolean consistent;
 
     /** Instantiated by picocli. */
     BackupCommand() {}
@@ -137,10 +140,9 @@ final class BackupCommand implements Callable<Integer> {
     }
 
     private BackupOptions options() {
-        BackupOptions options = BackupOptions.defaults()
-                .withStaleAllowed(allowStale)
-                .withConsistentGroups(consistent)
-                .withProgress(new ProgressLine(output));
+        BackupOptions options =
+                BackupOptions.defaults().withStaleAllowed(allowStale).withProgress(new ProgressLine(output));
+        options = consistent == null ? options : options.withConsistentGroups(consistent);
         BackupKeys keys = encryption.choice();
         return keys == null ? options : options.withKeys(keys);
     }

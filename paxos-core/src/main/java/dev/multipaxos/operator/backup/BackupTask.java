@@ -70,8 +70,8 @@ public final class BackupTask implements BackupWriter {
                 BackupHeader header = copy.write(out, key);
                 return new Taken(
                         header,
-                        new BackupResult(
-                                header.slot(), source.member(), source.isStale(), key == null ? "" : key.id()));
+                        new BackupResult(header.slot(), source.member(), source.isStale(), key == null ? "" : key.id()),
+                        "");
             } catch (PaxosException.Unavailable | SnapshotCopy.CopyAborted e) {
                 if (file != null) {
                     file.truncate(0);

@@ -18,8 +18,12 @@ import org.jspecify.annotations.Nullable;
 /** Takes one full backup. */
 public interface BackupWriter {
 
-    /** A finished backup. */
-    public record Taken(BackupHeader header, BackupResult result) {}
+    /**
+     * A finished backup.
+     *
+     * @param missedMoment why the attempt to capture all groups at one moment has failed; empty if none has
+     */
+    public record Taken(BackupHeader header, BackupResult result, String missedMoment) {}
 
     /**
      * Writes the backup.

@@ -1,6 +1,5 @@
 package dev.multipaxos.operator.backup;
 
-import dev.multipaxos.PaxosException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -45,21 +44,26 @@ final class ConsistentCut {
         this.timeout = timeout;
     }
 
-    void copy() throws IOException {
+    /**
+     * Copies the logs up to a common moment.
+     *
+     * @param insists whether long pauses follow if the brief ones fail
+     * @return whether a moment was found
+     */
+    boolean copy(boolean insists) throws IOException {
         copier.allowLogs();
         long deadline = System.nanoTime() + timeout.toNanos();
-        for (int attempt = 0; attempt < ATTEMPTS_MIN || System.nanoTime() - deadline < 0; attempt++) {
+        int attempts = insists ? ATTEMPTS_MIN : BRIEF_ATTEMPTS;
+        for (int attempt = 0; attempt < attempts || (insists && System.nanoTime() - deadline < 0); attempt++) {
             // Catch up first. This also gives the hosts time to work off the commands that the last pause has queued.
             copier.all().forEach(GroupCursor::reconfirm);
             task.await(copier, copier::all, GroupCursor::isComplete);
             Map<Integer, Long> cut = findWhilePaused(attempt < BRIEF_ATTEMPTS);
             if (!cut.isEmpty() && copyUpTo(cut)) {
-                return;
+                return true;
             }
         }
-        throw new PaxosException.Unavailable("no backup was taken: the groups kept changing although the hosts were"
-                + " asked to pause them, so no consistent state was found. Check that all hosts that lead groups are"
-                + " reachable, and that they permit OPERATE for every group");
+        return false;
     }
 
     /** {@return the slots at which the logs ended at one moment; empty if none was found} */

@@ -2,6 +2,7 @@ package dev.multipaxos.operator.backup;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.operator.BackupResult;
+import dev.multipaxos.operator.backup.BackupSettings.Moment;
 import dev.multipaxos.operator.format.BackupCipher;
 import dev.multipaxos.operator.format.BackupOutput;
 import dev.multipaxos.operator.format.GroupNames;
@@ -21,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A quorum confirms where the catalog's log ends, and the catalog is copied up to there.
  *   <li>For each group in the catalog, a quorum confirms where the group's log ends.
  *   <li>For each group, a snapshot is copied from any replica. The snapshot must include the confirmed slot.
- *   <li>If the backup must be consistent across groups, each group's log is copied from its snapshot on, while the
+ *   <li>If the backup is to be consistent across groups, each group's log is copied from its snapshot on, while the
  *       other snapshots are being copied. {@link ConsistentCut} then ends all logs at a common moment.
  * </ol>
  */
@@ -44,12 +44,19 @@ public final class HostBackupTask implements BackupWriter {
     /** The backup fails if it has had to discard the copy of one group this often. */
     private static final int RESTARTS_MAX = 3;
 
+    private static final String NOT_TAKEN = "no backup was taken: ";
+    private static final String KEPT_CHANGING = "the groups kept changing although the hosts were asked to pause them,"
+            + " so no consistent state was found. Check that all hosts that lead groups are reachable, and that they"
+            + " permit OPERATE for every group";
+
     private final ClusterProbe probe;
     private final String only;
     private final BackupSettings options;
     private final long batch;
     private final List<BackupEntry> early = new ArrayList<>(); // Entries held back until the header is written.
     private @Nullable EntryBuffer buffer;
+    private boolean areLogsOptional; // Whether the logs are being copied only for an attempt at a common moment.
+    private String missedMoment = ""; // Why that attempt has failed.
 
     /**
      * Creates a task.
@@ -104,25 +111,23 @@ public final class HostBackupTask implements BackupWriter {
         for (BackupEntry entry : early) {
             entries.add(entry);
         }
-        BooleanSupplier needsCut = () -> stale.isEmpty()
-                && only.isEmpty()
-                && (options.isConsistent() || copier.anyGroup(GroupEntry::needsConsistentCut));
-        if (needsCut.getAsBoolean() || lease.holdsLogs()) {
+        Supplier<Moment> moment = () -> stale.isEmpty() && only.isEmpty() ? moment(copier) : Moment.IGNORED;
+        areLogsOptional = moment.get() == Moment.ATTEMPTED;
+        if (moment.get() != Moment.IGNORED || lease.holdsLogs()) {
             lease.holdLogs();
             copier.allowLogs();
         }
         copier.allowSnapshots();
         await(copier, needed, GroupCursor::isComplete);
         requireGroup(copier);
-        boolean isCut = needsCut.getAsBoolean();
-        if (isCut) {
-            new ConsistentCut(copier, this, probe.requests().timeout()).copy();
-        }
+        areLogsOptional = false;
+        boolean isCut = cut(copier, moment.get());
         entries.add(new BackupEntry.Behind(stale));
         entries.add(new BackupEntry.End(isCut));
         entries.flush();
         backup.end();
         List<GroupCursor> groups = copier.groups();
+        boolean isConsistent = isCut || groups.size() <= 1;
         return new Taken(
                 header,
                 new BackupResult(
@@ -135,7 +140,31 @@ public final class HostBackupTask implements BackupWriter {
                                 .filter(group -> stale.containsKey(group.id()))
                                 .map(GroupCursor::name)
                                 .toList(),
-                        isCut || groups.size() <= 1));
+                        isConsistent),
+                isConsistent ? "" : missedMoment);
+    }
+
+    private Moment moment(HostCopier copier) {
+        if (copier.anyGroup(GroupEntry::needsConsistentCut)) {
+            return Moment.REQUIRED;
+        }
+        return options.moment() == Moment.ATTEMPTED && copier.groups().size() <= 1 ? Moment.IGNORED : options.moment();
+    }
+
+    /** {@return whether the logs now end at a common moment} Each group's copy is usable even if they do not. */
+    private boolean cut(HostCopier copier, Moment moment) throws IOException {
+        ConsistentCut cut = new ConsistentCut(copier, this, probe.requests().timeout());
+        if (moment == Moment.REQUIRED && !cut.copy(true)) {
+            throw new PaxosException.Unavailable(NOT_TAKEN + KEPT_CHANGING);
+        } else if (moment == Moment.ATTEMPTED && missedMoment.isEmpty()) {
+            try {
+                missedMoment = cut.copy(false) ? "" : KEPT_CHANGING;
+            } catch (PaxosException.Unavailable e) {
+                missedMoment = String.valueOf(e.getMessage()).replace(NOT_TAKEN, "");
+            }
+            return missedMoment.isEmpty();
+        }
+        return moment == Moment.REQUIRED;
     }
 
     private void add(BackupEntry entry) throws IOException {
@@ -148,7 +177,7 @@ public final class HostBackupTask implements BackupWriter {
 
     private void requireGroup(HostCopier copier) {
         if (!only.isEmpty() && copier.groups().isEmpty()) {
-            throw new PaxosException.Unavailable("no backup was taken: there is no " + GroupNames.quote(only));
+            throw new PaxosException.Unavailable(NOT_TAKEN + "there is no " + GroupNames.quote(only));
         }
     }
 
@@ -191,9 +220,13 @@ public final class HostBackupTask implements BackupWriter {
         List<GroupCursor> groups = copier.groups();
         for (GroupCursor group : groups) {
             if (group.restarts() >= RESTARTS_MAX) {
-                throw new PaxosException.Unavailable(
-                        "no backup was taken: the copy of " + GroupNames.quote(group.name()) + " was discarded "
-                                + RESTARTS_MAX + " times: " + group.restartReason());
+                String why = "the copy of " + GroupNames.quote(group.name()) + " was discarded " + RESTARTS_MAX
+                        + " times: " + group.restartReason();
+                if (!areLogsOptional || !group.isComplete()) {
+                    throw new PaxosException.Unavailable(NOT_TAKEN + why);
+                }
+                missedMoment = why;
+                copier.stopLogs();
             }
         }
         long copied = groups.stream()
@@ -215,8 +248,9 @@ public final class HostBackupTask implements BackupWriter {
         }
         Map<String, String> problems = copier.problems(failed::contains);
         boolean mayBeStale = !options.allowsStale()
+                && buffer == null // Later confirmations are for a common moment.
                 && failed.stream().allMatch(group -> !group.isConfirmed() && group.replicaCount() > 0);
-        throw new PaxosException.Unavailable("no backup was taken: "
+        throw new PaxosException.Unavailable(NOT_TAKEN
                 + (failed.contains(copier.catalog())
                         ? "the catalog, which lists the groups, cannot be copied: "
                                 + copier.catalog().problem()

@@ -4,6 +4,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.operator.FollowListener;
+import dev.multipaxos.operator.backup.BackupSettings.Moment;
 import dev.multipaxos.operator.format.BackupDirectory;
 import dev.multipaxos.operator.format.BackupProgress;
 import dev.multipaxos.operator.format.FileCheck;
@@ -78,7 +79,8 @@ final class HostContinuousBackup {
         this.clearText = clearText;
         this.directory = directory;
         this.only = only;
-        this.options = options;
+        // A restore of the directory replays each group's log separately, so a pause would rarely be of use.
+        this.options = options.moment() == Moment.ATTEMPTED ? options.withMoment(Moment.IGNORED) : options;
         this.listener = listener;
         this.files = new LogFileWriter(directory, probe, options.keys());
         this.backups =

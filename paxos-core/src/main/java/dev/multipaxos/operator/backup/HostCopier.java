@@ -169,6 +169,11 @@ final class HostCopier {
         copiesLogs = true;
     }
 
+    /** Requests no further logs. */
+    void stopLogs() {
+        copiesLogs = false;
+    }
+
     /** Sets whether no slot after a group's confirmed slot is copied. */
     void stopAtConfirmed(boolean stops) {
         stopsAtConfirmed = stops;

@@ -240,6 +240,38 @@ class BackupLeaseTest {
         }
     }
 
+    @Test
+    @Tag("extended")
+    void a_default_backup_whose_log_keeps_exceeding_the_limit_is_finished_without_a_common_moment() throws IOException {
+        Path file = directory.resolve("full.paxos");
+        try (PaxosHost host = host("old")) {
+            PaxosGroup<Tally, Bytes, Long> group = host.create(type, "a").join();
+            group.propose(Bytes.EMPTY).join();
+            host.create(STORED, "b").thenCompose(other -> other.propose(1L)).join();
+            Bytes large = Bytes.wrap(new byte[EVERY_BYTES]);
+            InterruptedOutput out = new InterruptedOutput(() -> {
+                for (int bytes = 0; bytes < 5 * SNAPSHOT_BYTES; bytes += large.length()) {
+                    group.propose(large).join();
+                }
+                for (int until = snapshots.get() + 3; snapshots.get() < until; ) {
+                    group.propose(large).join();
+                }
+            });
+            BackupOptions busy = BackupOptions.defaults()
+                    .withProgress(report -> group.propose(Bytes.EMPTY).join());
+
+            assertThatThrownBy(() -> operator.backUp(address, out, busy))
+                    .hasMessageContaining("was written, but")
+                    .hasMessageContaining("was discarded 3 times");
+            Files.write(file, out.toByteArray());
+        }
+        try (Restoration restoration = Restoration.ofBackup(file)) {
+            assertThat(restoration.isConsistent()).isFalse();
+            assertThat(restoration.shortfall()).isEmpty();
+            assertThat(restoration.groups()).hasSize(2).allMatch(group -> group.slot() > 0);
+        }
+    }
+
     /** Takes several backups of one slot, and checks that each leaves no snapshot in the data directory. */
     private void assertBackupsLeaveNoSnapshot(String data) throws IOException {
         for (int backup = 0; backup < 3; backup++) {
