@@ -43,9 +43,9 @@ import org.jspecify.annotations.Nullable;
  * each compaction. The retained log also keeps its encryption key, so a cursor that lags delays the end of a key
  * rotation.
  *
- * <p><b>Restores.</b> A cluster or group that is restored from a backup continues at the position of that backup, so
- * new commands get positions that the feed may already have delivered. Opening or committing a restored cursor
- * therefore fails with {@link ChangeFeedException.Reason#TRUNCATED}.
+ * <p><b>Restores.</b> A cluster or group that is restored or recovered continues at much higher positions. Reading from
+ * an earlier position, and opening or committing a restored cursor, fails with {@link
+ * ChangeFeedException.Reason#TRUNCATED}.
  *
  * @param <C> the type of commands
  */

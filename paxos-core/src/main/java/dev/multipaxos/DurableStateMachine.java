@@ -68,7 +68,8 @@ public interface DurableStateMachine<C, R extends @Nullable Object> extends Stat
      * and the changes that {@link #apply} has made since the previous slot. This method must not throw: an exception
      * stops the node.
      *
-     * @param slot the slot number, which is one greater than in the previous call; the slot may have made no changes
+     * @param slot the slot number, which is one greater than in the previous call, except that it jumps ahead after the
+     *     last slot of a restored backup. The slot may have made no changes
      * @param changed the library's entries that the slot changed
      */
     void executed(long slot, List<Entry> changed);

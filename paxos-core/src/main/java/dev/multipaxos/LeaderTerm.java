@@ -20,7 +20,8 @@ public interface LeaderTerm<C, R extends @Nullable Object> extends GroupHandle<C
     /**
      * {@return the fencing token, which is positive and greater than the token of every earlier term of this group}
      * Work that is restarted after a failed call gets the same token if this member has led without interruption.
-     * Tokens are not comparable across a restore from a backup, or between two groups that had the same name.
+     * After a restore or a recovery, tokens exceed those in the restored data, and need all 64 bits. They are not
+     * comparable between two groups that merely had the same name.
      */
     long token();
 

@@ -23,7 +23,7 @@ public interface StateMachine<C, R extends @Nullable Object> {
      * values that are needed later.
      */
     interface Context {
-        /** {@return the slot being applied} */
+        /** {@return the slot being applied} Slots jump ahead after a restore from a backup. */
         long slot();
 
         /**

@@ -171,8 +171,8 @@ final class CatchUp {
         long first = prefix(fetch) + 1;
         fetch.onRequestSent(memberIndex, first);
         long most = Math.min(reach(fetch, memberIndex), end(fetch));
-        long last = first;
-        while (last < most && (fetch == lost || !log.isChosen(last + 1))) {
+        long last = fetch == lost ? Math.max(first, most) : first;
+        while (last < most && !log.isChosen(last + 1)) {
             last++;
         }
         effects.send(members.node(memberIndex), new CatchUpRequest(first, last, true));

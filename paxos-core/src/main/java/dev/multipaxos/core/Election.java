@@ -199,10 +199,11 @@ final class Election {
 
     /**
      * Returns a ballot that this node has never used. It is higher than every ballot that the node has promised or
-     * seen.
+     * seen, and than those of the cluster that its log was restored from.
      */
     Ballot nextBallot(Ballot promised) {
-        return new Ballot(Math.max(promised.round(), seenRound) + 1, self);
+        long floor = RestoreGap.roundFloor(learner.chosenUpTo());
+        return new Ballot(Math.max(floor, Math.max(promised.round(), seenRound)) + 1, self);
     }
 
     /** Records a message from a live leader. */

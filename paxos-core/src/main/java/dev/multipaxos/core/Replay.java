@@ -3,6 +3,7 @@ package dev.multipaxos.core;
 import dev.multipaxos.core.Message.Entry;
 import dev.multipaxos.core.Message.Unknown;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Replay {
 
-    /** Receives the chosen slots in order, without gaps. */
+    /** Receives the chosen slots in order. Only a {@link RestoreGap} is left out. */
     @FunctionalInterface
     public interface Execute {
         /**
@@ -172,7 +173,11 @@ public final class Replay {
     private void onChosenUpTo(long slot) {
         while (base < slot) {
             Entry entry = entries.remove(base + 1);
-            if (entry == null) {
+            long held = entry == null ? Objects.requireNonNullElse(entries.ceilingKey(base + 1), 0L) : 0;
+            if (endsGap(held, slot)) {
+                executed = executed == base ? held - 1 : executed;
+                base = held - 1;
+            } else if (entry == null) {
                 base = endOfHole(slot);
             } else {
                 base++;
@@ -185,10 +190,16 @@ public final class Replay {
         }
     }
 
-    /**
-     * Called when the next chosen slot has no value, and returns the last slot to skip. A range that a snapshot covered
-     * is skipped in one step.
-     */
+    /** Returns whether a restore has left out the slots between {@code base} and {@code next}. */
+    private boolean endsGap(long next, long chosenUpTo) {
+        return next != 0
+                && next <= chosenUpTo
+                && RestoreGap.follows(base, next)
+                && base >= snapshotCovered
+                && !lost.overlaps(base + 1, next - 1);
+    }
+
+    /** Called when the next chosen slot has no value, and returns the last slot to skip. */
     private long endOfHole(long chosenUpTo) {
         long first = base + 1;
         if (first <= snapshotCovered) {
@@ -197,7 +208,11 @@ public final class Replay {
             return Math.min(chosenUpTo, last);
         }
         if (lost.containsAll(first, first)) {
-            return first;
+            Long held = entries.ceilingKey(first);
+            return Math.min(Math.min(chosenUpTo, lost.lastFrom(first)), held == null ? Long.MAX_VALUE : held - 1);
+        }
+        if (endsGap(lost.firstFrom(first), chosenUpTo)) {
+            return lost.firstFrom(first) - 1;
         }
         throw new InvariantViolation("the journal records that slots up to " + chosenUpTo
                 + " are chosen, but has no value for slot " + first);

@@ -150,6 +150,18 @@ public final class SlotRanges {
     }
 
     /**
+     * Checks whether the set contains any slot of a range.
+     *
+     * @param first the first slot
+     * @param last the last slot
+     * @return whether at least one slot of the range is in the set
+     */
+    public boolean overlaps(long first, long last) {
+        long found = firstFrom(first);
+        return found != 0 && found <= last;
+    }
+
+    /**
      * Finds the end of the contiguous range that contains a slot.
      *
      * @param first the slot

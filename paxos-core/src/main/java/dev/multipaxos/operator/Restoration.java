@@ -5,6 +5,7 @@ import dev.multipaxos.Limits;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.core.RestoreGap;
 import dev.multipaxos.operator.format.GroupNames;
 import dev.multipaxos.operator.restore.BackupSource;
 import dev.multipaxos.operator.restore.HostBackupSource;
@@ -44,6 +45,9 @@ import org.jspecify.annotations.Nullable;
  * be the same as in the restore. A state machine's own store must be empty at the first start. The limits {@code
  * valueBytes} and {@code frameBytes} keep the values of the old cluster, and can be raised once the new one runs.
  *
+ * <p>The new log continues billions of slots after the restored one. Its slots, positions in the change feed and
+ * fencing tokens are therefore higher than those in the restored data; see {@code docs/guide/backup.md}.
+ *
  * <p>A cluster of hosts is restored in the same way, with one data directory for each host. {@link #groups} lists its
  * groups, and {@link #onlyGroup} selects one of them.
  *
@@ -65,6 +69,7 @@ public final class Restoration implements AutoCloseable {
     private boolean needsSelection;
     private boolean keepsSessions = true;
     private boolean allowsIncomplete;
+    private boolean allowsDifferentMoments;
     private boolean allowsInconsistent;
     private int alpha;
 
@@ -287,10 +292,17 @@ public final class Restoration implements AutoCloseable {
 
     /**
      * {@return whether all groups are restored to the same moment} If not, each group is still correct by itself. One
-     * group may then contain a command, while another group lacks a command that was submitted earlier.
+     * group may then contain a command, while another group lacks a command that was acknowledged earlier. {@link
+     * #restore} then fails unless {@link #allowDifferentMoments} was called.
      */
     public boolean isConsistent() {
         return !(plan instanceof HostRestore hosts) || hosts.isConsistent();
+    }
+
+    /** Allows a restore of groups that are not {@linkplain #isConsistent from one moment}, except for ranges. */
+    public Restoration allowDifferentMoments() {
+        allowsDifferentMoments = true;
+        return this;
     }
 
     /**
@@ -301,10 +313,10 @@ public final class Restoration implements AutoCloseable {
         return plan instanceof HostRestore hosts ? hosts.inconsistency() : "";
     }
 
-    /** Allows a restore despite an {@link #inconsistency}. */
+    /** Allows a restore despite an {@link #inconsistency}. This includes {@link #allowDifferentMoments}. */
     public Restoration allowInconsistent() {
         allowsInconsistent = true;
-        return this;
+        return allowDifferentMoments();
     }
 
     /**
@@ -386,12 +398,18 @@ public final class Restoration implements AutoCloseable {
      * @param founding the name of the new cluster. Pass the same name when restoring each member, and never reuse the
      *     name for another restoration
      * @param storage an empty storage, which is closed when this method returns
-     * @throws IOException if there is a {@link #shortfall}, the storage is not empty, or a read or write fails. After a
-     *     failed read or write, no node can start from the storage, and the storage must be emptied
+     * @throws IOException if there is a {@link #shortfall}, the groups are not {@linkplain #isConsistent from one
+     *     moment}, the storage is not empty, or a read or write fails. After a failed read or write, no node can start
+     *     from the storage, and the storage must be emptied
      * @throws PaxosException.InvalidConfiguration if the membership or alpha is invalid, or the node is not a member
      */
     public void restore(int node, Membership membership, String founding, DurableStorage storage) throws IOException {
         requireUsable();
+        if (!isConsistent() && !allowsDifferentMoments) {
+            throw new IOException("nothing was restored: the groups may be from different moments, so one group may"
+                    + " have a command while another lacks an earlier one. Use the file of a full backup that has one"
+                    + " moment, or accept this (--allow-different-moments)");
+        }
         RestorePlan.Target target = new RestorePlan.Target(
                 node,
                 membership,
@@ -449,6 +467,10 @@ public final class Restoration implements AutoCloseable {
     private void requireUsable() throws IOException {
         if (needsSelection) {
             throw new IOException("nothing was restored: " + NEEDS_SELECTION);
+        } else if (highestSlot() > RestoreGap.START_MAX) {
+            throw new IOException("nothing was restored: the log has reached slot " + highestSlot()
+                    + " through hundreds of restores in a row, and has no room for another. Use an older backup, or"
+                    + " copy the data to a new cluster through your application");
         } else if (!shortfall().isEmpty() && !allowsIncomplete) {
             throw new IOException("nothing was restored: " + shortfall()
                     + (isOfHosts()
@@ -460,6 +482,12 @@ public final class Restoration implements AutoCloseable {
             throw new IOException("nothing was restored: " + inconsistency()
                     + ". Restore all groups from the file of one full backup, or accept this (--allow-inconsistent)");
         }
+    }
+
+    private long highestSlot() {
+        return isOfHosts()
+                ? groups().stream().mapToLong(RestoredGroup::slot).max().orElse(0)
+                : slot();
     }
 
     private BootstrapConfig config(int node, Membership membership, String founding) {

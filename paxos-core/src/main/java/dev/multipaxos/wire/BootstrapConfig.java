@@ -84,8 +84,14 @@ public record BootstrapConfig(
      * @param node the member whose replica was used
      * @param rescued whether the source cluster lost its majority. In that case, no quorum can tell which values were
      *     chosen last. The latest values that {@code node} accepted are therefore treated as chosen
+     * @param gap the {@link dev.multipaxos.core.RestoreGap} after the history; 0 if there is none
      */
-    public record Origin(long bootstrapId, long cluster, long slot, int node, boolean rescued) {
+    public record Origin(long bootstrapId, long cluster, long slot, int node, boolean rescued, long gap) {
+
+        /** {@return the last slot of a restored data directory} */
+        public long lastSlot() {
+            return slot + gap;
+        }
 
         /** {@return a human-readable description} */
         public String text() {

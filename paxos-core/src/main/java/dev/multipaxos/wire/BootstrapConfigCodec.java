@@ -87,6 +87,9 @@ public final class BootstrapConfigCodec {
         if (origin.rescued()) {
             out.writeBool(Origin.RESCUED_FIELD_NUMBER, true);
         }
+        if (origin.gap() != 0) {
+            out.writeInt64(Origin.GAP_FIELD_NUMBER, origin.gap());
+        }
         out.flush();
         return bytes.toByteArray();
     }
@@ -132,7 +135,8 @@ public final class BootstrapConfigCodec {
                                 past.getCluster(),
                                 HeaderFields.notNegative("the last restored slot", past.getSlot()),
                                 HeaderFields.node("the source of the restored state", past.getNode()),
-                                past.getRescued());
+                                past.getRescued(),
+                                HeaderFields.notNegative("the gap after the restored slots", past.getGap()));
                     }
                     case BootstrapRecord.NAME_FIELD_NUMBER << 3 | DELIMITED -> name = in.readStringRequireUtf8();
                     default -> HeaderFields.skip(in, tag);

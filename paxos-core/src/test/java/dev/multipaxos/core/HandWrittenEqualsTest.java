@@ -20,7 +20,7 @@ class HandWrittenEqualsTest {
     @Test
     void records_that_differ_in_any_one_component_are_not_equal() throws ReflectiveOperationException {
         BootstrapConfig.InitialMember member = new BootstrapConfig.InitialMember(1, "a:1", "x");
-        BootstrapConfig.Origin origin = new BootstrapConfig.Origin(1, 1, 1, 1, false);
+        BootstrapConfig.Origin origin = new BootstrapConfig.Origin(1, 1, 1, 1, false, 0);
         check(new Message.Prepare(LOW, 1, 5, LOW), new Message.Prepare(HIGH, 2, 6, HIGH));
         check(new Message.Holds(1), new Message.Holds(2));
         check(new Value.Batch(1, Bytes.utf8("a")), new Value.Batch(2, Bytes.utf8("b")));

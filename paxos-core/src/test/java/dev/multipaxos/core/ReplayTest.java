@@ -15,6 +15,7 @@ class ReplayTest {
 
     private static final Ballot FIRST = new Ballot(1, 1);
     private static final Ballot SECOND = new Ballot(2, 2);
+    private static final long RESUMED = 2 + RestoreGap.of(-7);
 
     private final List<Long> executed = new ArrayList<>();
 
@@ -34,6 +35,44 @@ class ReplayTest {
         assertThatThrownBy(() -> replay.record(new Record.ChosenUpTo(5)))
                 .isInstanceOf(InvariantViolation.class)
                 .hasMessageContaining("slot 4");
+    }
+
+    /** Replays slots 1 and 2, a gap, and the two slots after it. One range of slots is lost instead. */
+    private Durable replayGap(long lostFrom, long lostTo) {
+        Replay replay = replay(0, 0);
+        replay.damaged(lostFrom, lostTo, FIRST);
+        for (long slot : List.of(1L, 2L, RESUMED, RESUMED + 1)) {
+            if (slot < lostFrom || slot > lostTo) {
+                replay.record(new Record.Chosen(slot, Value.NO_OP));
+            }
+        }
+        replay.record(new Record.ChosenUpTo(RESUMED + 1));
+        return replay.finish();
+    }
+
+    @Test
+    void the_gap_of_a_restore_is_skipped() {
+        assertThat(replayGap(0, 0).isRebuilding()).isFalse();
+        assertThat(executed).containsExactly(1L, 2L, RESUMED, RESUMED + 1);
+    }
+
+    @Test
+    void lost_records_beside_a_gap_are_not_skipped() {
+        assertThat(List.of(
+                        replayGap(2, 2), replayGap(2, RESUMED), replayGap(3, RESUMED - 1), replayGap(RESUMED, RESUMED)))
+                .allMatch(durable -> durable.base() == RESUMED + 1)
+                .extracting(Durable::executed)
+                .containsExactly(1L, 1L, 2L, 2L);
+    }
+
+    @Test
+    void a_value_that_is_missing_before_a_gap_is_an_invariant_violation() {
+        Replay replay = replay(0, 0);
+        replay.record(vote(1, FIRST));
+        replay.record(new Record.Chosen(RESUMED, Value.NO_OP));
+        assertThatThrownBy(() -> replay.record(new Record.ChosenUpTo(RESUMED)))
+                .isInstanceOf(InvariantViolation.class)
+                .hasMessageContaining("slot 2");
     }
 
     @Test

@@ -295,7 +295,10 @@ class GoldenBytesTest {
         all.put("FoundingRecord", sampleBootstrapRecord());
         all.put(
                 "FoundingRecord.restored",
-                sampleBootstrapRecord().withOrigin(new BootstrapConfig.Origin(0x0102030405060708L, 9, 43, 2, true)));
+                sampleBootstrapRecord().withOrigin(new BootstrapConfig.Origin(0x0102030405060708L, 9, 43, 2, true, 0)));
+        all.put(
+                "FoundingRecord.restored with-gap",
+                sampleBootstrapRecord().withOrigin(new BootstrapConfig.Origin(8, 9, 43, 2, false, 1L << 33)));
         all.put(
                 "FoundingRecord with-zones",
                 new BootstrapConfig(

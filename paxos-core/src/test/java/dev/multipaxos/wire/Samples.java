@@ -513,7 +513,8 @@ final class Samples {
 
     BootstrapConfig restoredRecord() {
         return bootstrapConfig()
-                .withOrigin(new BootstrapConfig.Origin(anyLong(), anyLong(), number(), id(), random.nextBoolean()));
+                .withOrigin(new BootstrapConfig.Origin(
+                        anyLong(), anyLong(), number(), id(), random.nextBoolean(), number()));
     }
 
     SnapshotPart.Header snapshotHeader() {

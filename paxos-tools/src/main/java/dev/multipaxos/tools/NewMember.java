@@ -81,8 +81,14 @@ final class NewMember {
     private @Nullable String newName;
 
     @Option(
+            names = "--allow-different-moments",
+            description = "for hosts: restore the groups even if they are from different moments, and so may have a"
+                    + " state that never existed")
+    private boolean allowDifferentMoments;
+
+    @Option(
             names = "--allow-inconsistent",
-            description = "for hosts: restore the groups of paxos-ranges even if they are from different moments, which"
+            description = "for hosts: like --allow-different-moments, but also for the groups of paxos-ranges, where it"
                     + " can break transactions")
     private boolean allowInconsistent;
 
@@ -93,6 +99,9 @@ final class NewMember {
         }
         if (allowIncomplete) {
             restoration.allowIncomplete();
+        }
+        if (allowDifferentMoments) {
+            restoration.allowDifferentMoments();
         }
         if (allowInconsistent) {
             restoration.allowInconsistent();
@@ -183,7 +192,7 @@ final class NewMember {
         output.line(
                 directory + (restoration.isOfHosts() ? ": host " : ": node ") + node + " of a new cluster, restored "
                         + (restoration.isOfHosts() ? "with " : "") + RestoredGroups.extent(restoration));
-        RestoredGroups.printConsistency(restoration, output);
+        RestoredGroups.printConsistency(restoration, true, output);
         output.line("The new cluster has " + QuorumLayout.describe(membership));
         if (founding == null && membership.members().size() > 1) {
             output.line("Create the other members in the same way, each with its own --node, and with" + " --founding "
@@ -195,6 +204,10 @@ final class NewMember {
                 + command);
     }
 
+    boolean allowsDifferentMoments() {
+        return allowDifferentMoments || allowInconsistent;
+    }
+
     boolean allowsIncomplete() {
         return allowIncomplete;
     }
@@ -202,6 +215,7 @@ final class NewMember {
     /** {@return whether the command-line options allow the restore despite any missing or inconsistent data} */
     boolean accepts(Restoration restoration) {
         return (allowIncomplete || restoration.shortfall().isEmpty())
-                && (allowInconsistent || restoration.inconsistency().isEmpty());
+                && (allowInconsistent || restoration.inconsistency().isEmpty())
+                && (allowsDifferentMoments() || restoration.isConsistent());
     }
 }

@@ -241,6 +241,7 @@ final class RecoverCommand implements Callable<Integer> {
             output.line("INCOMPLETE: " + restoration.shortfall()
                     + (member.accepts(restoration) ? "" : "\nTo recover the rest, add --allow-incomplete"));
         }
+        RestoredGroups.printConsistency(restoration, member.allowsDifferentMoments(), output);
         if (!restoration.inconsistency().isEmpty()) {
             output.line(
                     "INCONSISTENT: " + restoration.inconsistency() + ". To recover anyway, add --allow-inconsistent");

@@ -153,7 +153,7 @@ final class RestoreCommand implements Callable<Integer> {
                 output.line("INCOMPLETE: " + restoration.shortfall()
                         + (member.accepts(restoration) ? "" : ". To restore it anyway, add --allow-incomplete"));
             }
-            RestoredGroups.printConsistency(restoration, output);
+            RestoredGroups.printConsistency(restoration, member.allowsDifferentMoments(), output);
             if (!restoration.inconsistency().isEmpty()) {
                 output.line("INCONSISTENT: " + restoration.inconsistency()
                         + (member.accepts(restoration) ? "" : ". To restore it anyway, add --allow-inconsistent"));

@@ -34,9 +34,11 @@ final class RestoredGroups {
                         output.line(GroupNames.quote(group.name()) + ": " + group.state() + ", " + group.remark()));
     }
 
-    static void printConsistency(Restoration restoration, Output output) {
+    static void printConsistency(Restoration restoration, boolean isAllowed, Output output) {
         if (!restoration.isConsistent()) {
-            output.line("Each group is correct by itself, but the groups are from slightly different moments");
+            boolean needsOption = !isAllowed && restoration.inconsistency().isEmpty(); // Ranges have their own.
+            output.line("Each group is correct by itself, but the groups may be from different moments"
+                    + (needsOption ? ". To accept that, add --allow-different-moments" : ""));
         }
     }
 

@@ -3,6 +3,7 @@ package dev.multipaxos.tools;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
+import dev.multipaxos.core.RestoreGap;
 import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.operator.Restoration;
@@ -205,8 +206,8 @@ final class SurvivingReplica implements DirectoryVisitor {
             return restoredSlot;
         }
         long slot = damaged == 0 ? end() : snapshotSlot;
-        while (readable.containsAll(slot + 1, slot + 1)) {
-            slot++;
+        while (RestoreGap.follows(slot, readable.firstFrom(slot + 1))) {
+            slot = readable.firstFrom(slot + 1);
         }
         return slot;
     }

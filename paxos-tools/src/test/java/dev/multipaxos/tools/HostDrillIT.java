@@ -42,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("extended")
 class HostDrillIT {
+    private static final String DIFFERENT_MOMENTS = "--allow-different-moments";
     private static final int GROUPS = 1_000;
     private static final int WRITERS = 64;
     private static final List<String> JVM_OPTIONS = List.of("-Xmx300m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
@@ -92,7 +93,7 @@ class HostDrillIT {
             Cluster.await(LONG, () -> LongStream.of(copy(acknowledged)).allMatch(count -> count > 0));
             beforeBackup = copy(acknowledged);
             long begun = System.nanoTime();
-            assertThat(succeed("backup", "--at", at, "--to", file, "--keys", keys))
+            assertThat(succeed("backup", "--at", at, "--to", file, "--keys", keys, "--consistent"))
                     .contains("1000 groups");
             System.out.println("the backup took " + Duration.ofNanos(System.nanoTime() - begun));
             afterBackup = copy(submitted);
@@ -123,14 +124,24 @@ class HostDrillIT {
         assertThat(succeed("verify", continuous.toString())).contains("has 1000 groups");
         restoreAndCompare(hosts("full", 4, 5, 6), beforeBackup, afterBackup, "restore", file, "--keys", keys);
         restoreAndCompare(
-                hosts("time", 1), beforeTime, afterTime, "restore", continuous.toString(), "--time", time.toString());
+                hosts("time", 1),
+                beforeTime,
+                afterTime,
+                "restore",
+                continuous.toString(),
+                "--time",
+                time.toString(),
+                DIFFERENT_MOMENTS);
         String survivor = old.home(3).toString();
-        assertThat(succeed("recover", survivor)).contains("group \"g999\": UNCONFIRMED", "Groups: 1000 UNCONFIRMED");
-        restoreAndCompare(hosts("recovered", 3), onSurvivor, copy(submitted), "recover", survivor);
+        assertThat(succeed("recover", survivor, DIFFERENT_MOMENTS))
+                .contains("group \"g999\": UNCONFIRMED", "Groups: 1000 UNCONFIRMED");
+        restoreAndCompare(hosts("recovered", 3), onSurvivor, copy(submitted), "recover", survivor, DIFFERENT_MOMENTS);
     }
 
     private static void awaitComplete(Path backup, Instant time, ChildProcess follower) throws InterruptedException {
-        while (paxos("restore", backup.toString(), "--time", time.toString()).code() != 0) {
+        while (paxos("restore", backup.toString(), "--time", time.toString(), DIFFERENT_MOMENTS)
+                        .code()
+                != 0) {
             Thread.sleep(500); // Polls seldom, so that the attempts do not load the machine.
             follower.assertAlive();
         }

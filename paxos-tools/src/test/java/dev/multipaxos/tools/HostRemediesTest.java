@@ -45,6 +45,8 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Tag("slow")
 @Execution(ExecutionMode.SAME_THREAD)
 class HostRemediesTest {
+    private static final String DIFFERENT_MOMENTS = "--allow-different-moments";
+
     private static GrownHosts cluster;
 
     @BeforeAll
@@ -159,7 +161,8 @@ class HostRemediesTest {
     @Test
     void recover_names_the_stores_that_it_reads_and_those_that_it_ignores() throws IOException {
         Path empty = Files.createDirectory(cluster.path("empty"));
-        CommandOutput report = paxos("recover", cluster.data(3), "--store", cluster.store(2), "--store", empty);
+        CommandOutput report =
+                paxos("recover", cluster.data(3), "--store", cluster.store(2), "--store", empty, DIFFERENT_MOMENTS);
 
         assertThat(succeeds(report).err().lines())
                 .satisfiesExactly(
@@ -191,8 +194,27 @@ class HostRemediesTest {
     }
 
     @Test
+    void groups_from_different_moments_are_restored_and_recovered_only_with_the_named_option() {
+        cluster.start(1, 2, 3);
+        assertThat(succeeds(paxos("restore", backUp())).out()).doesNotContain("different moments");
+        Path unpaused = cluster.path("unpaused");
+        succeeds(paxos("backup", "--at", cluster.address(1), "--to", unpaused, "--timeout", 120, "--no-consistent"));
+        cluster.stopAll();
+
+        for (Object[] source : new Object[][] {{"restore", unpaused}, {"recover", cluster.data(3)}}) {
+            CommandOutput report = paxos(source);
+            assertThat(report.code()).isEqualTo(CommandFailed.FAILED);
+            assertThat(report.out()).contains("add " + DIFFERENT_MOMENTS);
+            assertThat(intoHostFour(source).err()).contains("nothing was restored", DIFFERENT_MOMENTS);
+        }
+        succeeds(intoHostFour("restore", unpaused, DIFFERENT_MOMENTS));
+        cluster.startAlone(4);
+        cluster.assertServes(4);
+    }
+
+    @Test
     void a_recovered_host_is_given_an_empty_store() throws IOException {
-        succeeds(intoHostFour("recover", cluster.data(3)));
+        succeeds(intoHostFour("recover", cluster.data(3), DIFFERENT_MOMENTS));
         Files.move(cluster.store(3), cluster.store(4));
         assertThatThrownBy(() -> cluster.startAlone(4)).hasMessageContaining("move " + cluster.store(4) + " away");
 
@@ -244,7 +266,7 @@ class HostRemediesTest {
         assertThat(paxos("restore", backups).out()).contains("To restore it anyway, add --allow-incomplete");
         assertThat(intoHostFour("restore", backups).code()).isEqualTo(CommandFailed.FAILED);
 
-        succeeds(intoHostFour("restore", backups, "--allow-incomplete"));
+        succeeds(intoHostFour("restore", backups, "--allow-incomplete", DIFFERENT_MOMENTS));
         cluster.startAlone(4);
         cluster.assertServes(4);
     }

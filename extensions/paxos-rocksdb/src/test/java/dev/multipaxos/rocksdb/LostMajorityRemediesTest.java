@@ -59,7 +59,7 @@ class LostMajorityRemediesTest extends RemedyTestBase {
         cluster.stopAll();
         try (Restoration restoration = Restoration.ofBackup(backup)) {
             assertThat(restoration.warnings().toString()).contains("stale");
-            restore(cluster, restoration);
+            restore(cluster, restoration.allowDifferentMoments());
         }
         cluster.start(1, 2, 3);
         cluster.assertWhole(1, 2, 3);

@@ -3,6 +3,7 @@ package dev.multipaxos.operator.restore;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Record;
+import dev.multipaxos.core.RestoreGap;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.operator.GroupInfo;
@@ -72,7 +73,7 @@ public final class GroupUpload implements HostSource.Destination {
         RestoredGroup report = group.report();
         String data = List.of(cluster, group.entry().id(), report.slot(), report.time(), group.host())
                 .toString();
-        this.seed = new GroupEntry.Seed(report.slot(), RestorePlan.hash(data) | 1);
+        this.seed = new GroupEntry.Seed(report.slot() + RestoreGap.MIN, RestorePlan.hash(data) | 1);
     }
 
     void run() throws IOException {
@@ -163,16 +164,17 @@ public final class GroupUpload implements HostSource.Destination {
 
     @Override
     public boolean chosen(Record.Chosen slot) throws IOException {
-        if (slot.slot() == lastSlot + 1 && slot.slot() <= seed.slot()) {
+        if (RestoreGap.follows(lastSlot, slot.slot())
+                && slot.slot() <= group.report().slot()) {
             long bytes = slot.value().bytes() + 64L;
-            if (valueBytes + bytes > partBytes) {
+            if (valueBytes + bytes > partBytes || slot.slot() > lastSlot + 1) {
                 sendSlots();
             }
             values.add(slot.value());
             valueBytes += bytes;
-            lastSlot++;
+            lastSlot = slot.slot();
         }
-        return lastSlot < seed.slot();
+        return lastSlot < group.report().slot();
     }
 
     private void sendSlots() throws IOException {

@@ -2,6 +2,7 @@ package dev.multipaxos.operator.restore;
 
 import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
+import dev.multipaxos.core.RestoreGap;
 import dev.multipaxos.operator.RestoredGroup;
 import dev.multipaxos.operator.RestoredGroup.State;
 import dev.multipaxos.operator.format.GroupNames;
@@ -79,7 +80,7 @@ public final class HostRestore implements RestorePlan {
     }
 
     public boolean isConsistent() {
-        return source.isConsistent() || groups.size() <= 1;
+        return source.isConsistent() || restored().size() <= 1;
     }
 
     @Override
@@ -166,17 +167,20 @@ public final class HostRestore implements RestorePlan {
                         BootstrapConfigCodec.clusterId(source.bootstrapConfig()),
                         source.catalog().slot(),
                         source.bootstrapConfig().members().get(0).node(),
-                        source.isRescued()));
+                        source.isRescued(),
+                        0));
         writeGroups(target, record, catalog, journal);
         catalog.write(journal.catalog(), record);
     }
 
     /**
      * Describes the restored data. The description becomes part of the cluster id, so hosts that were restored from
-     * different data reject each other. Otherwise they would run replicas that disagree about chosen slots.
+     * different data reject each other. Otherwise they would run replicas that disagree about chosen slots. So would
+     * a host that an earlier version has restored without gaps.
      */
     private static String fingerprint(List<Group> restored, RestoredCatalog catalog, Target target) {
-        StringBuilder text = new StringBuilder().append('\n').append(target.keepsSessions());
+        StringBuilder text =
+                new StringBuilder().append('\n').append(target.keepsSessions()).append(RestoreGap.MIN);
         for (Group group : restored) {
             GroupEntry entry = catalog.entryOf(group);
             text.append('\n')
@@ -197,7 +201,7 @@ public final class HostRestore implements RestorePlan {
         Map<Integer, RestoredReplica> replicas = new LinkedHashMap<>();
         for (Group group : restored()) {
             GroupEntry entry = catalog.entryOf(group);
-            if (entry.on(target.node()) != null && group.report().slot() > 0) {
+            if (entry.on(target.node()) != null) {
                 DurableStorage part = journal.part(entry.id());
                 HistoryWriter writer = new HistoryWriter(part, GroupBootstrap.of(entry, record, cluster), syncer);
                 replicas.put(

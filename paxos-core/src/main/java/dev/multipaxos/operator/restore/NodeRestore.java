@@ -2,6 +2,7 @@ package dev.multipaxos.operator.restore;
 
 import dev.multipaxos.Membership;
 import dev.multipaxos.core.Register;
+import dev.multipaxos.core.RestoreGap;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.journal.HistoryWriter;
 import dev.multipaxos.spi.DurableStorage;
@@ -73,10 +74,12 @@ public final class NodeRestore implements RestorePlan {
     @Override
     public void write(Target target, DurableStorage storage) throws IOException {
         List<Value> ends = target.keepsSessions() ? List.of() : sessions().ends();
+        long id = target.id("");
+        long gap = RestoreGap.of(id);
         BootstrapConfig record = target.open(
                 storage,
                 new BootstrapConfig.Origin(
-                        target.id(""), source.cluster(), end.slot() + ends.size(), source.node(), source.isRescued()));
+                        id, source.cluster(), end.slot() + ends.size(), source.node(), source.isRescued(), gap));
         try (HistoryWriter writer = new HistoryWriter(storage, record, new HistoryWriter.Syncer())) {
             if (source.snapshotSlot() > 0) {
                 try (InputStream in = source.bufferedSnapshot()) {
@@ -89,7 +92,7 @@ public final class NodeRestore implements RestorePlan {
                 writer.append(slot);
                 return true;
             });
-            writer.finish(ends);
+            writer.finish(ends, gap);
             storage.sync();
             writer.trim();
         }

@@ -85,7 +85,7 @@ final class RestoredCatalog {
                     new SnapshotPart.Header(old.slot(), old.logTimeMillis(), old.logTimeMillis(), 1, 0, levels, null));
             writer.continueSnapshot(Bytes.wrap(state.toByteArray()));
             writer.commitSnapshot();
-            writer.finish(List.of());
+            writer.finish(List.of(), 0); // No caller keeps a slot or a token of the catalog.
             storage.sync();
             writer.trim();
         }

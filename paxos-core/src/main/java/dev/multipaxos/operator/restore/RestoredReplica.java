@@ -2,6 +2,7 @@ package dev.multipaxos.operator.restore;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Record;
+import dev.multipaxos.core.RestoreGap;
 import dev.multipaxos.operator.RestoredGroup;
 import dev.multipaxos.operator.format.GroupNames;
 import dev.multipaxos.runtime.execution.SnapshotInput;
@@ -52,7 +53,7 @@ public final class RestoredReplica implements HostSource.Destination, AutoClosea
     /** Appends the slot if it is the next slot to restore. {@return whether further slots are needed} */
     @Override
     public boolean chosen(Record.Chosen slot) throws IOException {
-        if (slot.slot() == writer.lastSlot() + 1 && slot.slot() <= report.slot()) {
+        if (RestoreGap.follows(writer.lastSlot(), slot.slot()) && slot.slot() <= report.slot()) {
             writer.append(slot);
             if (sessions != null) {
                 sessions.chosen(slot);
@@ -66,7 +67,7 @@ public final class RestoredReplica implements HostSource.Destination, AutoClosea
             throw new IOException("slot " + (writer.lastSlot() + 1) + " of " + GroupNames.quote(report.name())
                     + " has disappeared from the backup during the restore");
         }
-        writer.finish(sessions == null ? List.of() : sessions.ends());
+        writer.finish(sessions == null ? List.of() : sessions.ends(), writer.hostedGap());
         writer.trim();
     }
 

@@ -3,6 +3,7 @@ package dev.multipaxos.operator.restore;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
+import dev.multipaxos.core.RestoreGap;
 import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.operator.SurvivingStores;
@@ -54,6 +55,7 @@ public final class SurvivorSource implements RestoreSource {
     private final @Nullable SurvivorStore store;
     private final RecordedStores recorded;
     private final long snapshotTimeMillis;
+    private final SlotRanges slots; // The slots that the journal has records for.
     private final long last;
     private final long chosenUpTo;
     private final List<String> warnings = new ArrayList<>();
@@ -157,6 +159,7 @@ public final class SurvivorSource implements RestoreSource {
         this.snapshot = newest(storage.snapshots(), needed, votes);
         this.store = findStore(stores, replica, needed);
         this.snapshotTimeMillis = store != null ? store.timeMillis() : snapshot == null ? 0 : timeOf(snapshot);
+        this.slots = votes.slots;
         this.last = votes.lastFrom(snapshotSlot());
         this.chosenUpTo = Math.max(votes.chosenUpTo, snapshotSlot());
         this.extent = new LogExtent(last, chosenUpTo, Math.max(chosenUpTo, votes.top), votes.lastVote, votes.damaged);
@@ -316,8 +319,10 @@ public final class SurvivorSource implements RestoreSource {
 
         long lastFrom(long base) {
             long slot = base;
-            while (slots.containsAll(slot + 1, slot + 1) && !lost.containsAll(slot + 1, slot + 1)) {
-                slot++;
+            long next = slots.firstFrom(slot + 1);
+            while (RestoreGap.follows(slot, next) && !lost.overlaps(slot + 1, next)) {
+                slot = next;
+                next = slots.firstFrom(slot + 1);
             }
             return slot;
         }
@@ -400,7 +405,7 @@ public final class SurvivorSource implements RestoreSource {
 
     @Override
     public void log(Visitor visitor) throws IOException {
-        long next = snapshotSlot() + 1;
+        long next = after(snapshotSlot());
         while (next <= last) {
             Map<Long, Value> values = new HashMap<>(); // If a slot has several records, the last record is used.
             long readTo =
@@ -422,7 +427,7 @@ public final class SurvivorSource implements RestoreSource {
             if (readTo < next) {
                 throw new IOException(storage + " lost slot " + next + " during the restore");
             }
-            for (; next <= readTo; next++) {
+            for (; next <= readTo; next = after(next)) {
                 Value value = values.get(next);
                 if (value == null) {
                     throw new IOException(storage + " lost slot " + next + " during the restore");
@@ -431,6 +436,11 @@ public final class SurvivorSource implements RestoreSource {
                 }
             }
         }
+    }
+
+    /** {@return the next slot to restore} Before the last slot, only the gap of a restore lacks records. */
+    private long after(long slot) {
+        return slot < last ? slots.firstFrom(slot + 1) : slot + 1;
     }
 
     @Override

@@ -197,12 +197,12 @@ public final class FeedService implements GroupService {
             long slot = update == null ? request.slot() : update.slot();
             long end = log.apply().finishedUpTo() + 1;
             if (update != null && update.kind() != MetadataUpdate.Kind.DELETE_CURSOR && isRestored(update.name())) {
-                succeed(FeedResponse.failed(
-                        FeedResponse.Outcome.TRUNCATED,
-                        "cursor " + PeerText.quoted(update.name())
-                                + " was restored from a backup. The changes after the backup are lost, and new"
-                                + " changes reuse their positions. Delete the cursor, open a new one, and reload the"
-                                + " consumer from the current state"));
+                succeed(
+                        FeedResponse.failed(
+                                FeedResponse.Outcome.TRUNCATED,
+                                "cursor " + PeerText.quoted(update.name())
+                                        + " was restored from a backup. The changes after the backup are lost."
+                                        + " Delete the cursor, open a new one, and reload the consumer from the current state"));
             } else if (slot > end) {
                 succeed(
                         FeedResponse.failed(
@@ -293,7 +293,7 @@ public final class FeedService implements GroupService {
                             ? FeedResponse.failed(
                                     FeedResponse.Outcome.TRUNCATED,
                                     "no member has the changes from slot " + request.slot()
-                                            + " any more. Only a cursor keeps the log, and only up to its limit and while the disk has space. A restore drops the log before its snapshot. Delete the cursor if there is one, open a new one, and reload the consumer from the current state")
+                                            + " any more. Only a cursor keeps the log, and only up to its limit and while the disk has space. A restore drops all earlier changes. Delete the cursor if there is one, open a new one, and reload the consumer from the current state")
                             : unavailable("this member does not have the changes from slot " + request.slot()
                                     + ". Members " + undecided
                                     + " may have them, but are unreachable, lagging or below feature level 10"));

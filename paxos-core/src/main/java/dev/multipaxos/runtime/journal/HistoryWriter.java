@@ -3,10 +3,12 @@ package dev.multipaxos.runtime.journal;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Record;
+import dev.multipaxos.core.RestoreGap;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.InstanceId;
 import dev.multipaxos.wire.Requirement;
@@ -115,10 +117,22 @@ public final class HistoryWriter implements AutoCloseable {
         return lastSlot;
     }
 
-    /** Appends further values, and records that all slots are chosen. */
-    public void finish(List<Value> ends) throws IOException {
+    /** {@return the {@link RestoreGap} for a hosted group, whose cluster id differs for each restore} */
+    public long hostedGap() {
+        return RestoreGap.of(BootstrapConfigCodec.clusterId(bootstrapConfig));
+    }
+
+    /**
+     * Appends further values and a gap, and records that all slots are chosen.
+     *
+     * @param gap the {@link RestoreGap}; 0 for none
+     */
+    public void finish(List<Value> ends, long gap) throws IOException {
         for (Value value : ends) {
             append(new Record.Chosen(lastSlot + 1, value));
+        }
+        if (gap > 0) {
+            append(new Record.Chosen(lastSlot + gap, Value.NO_OP));
         }
         if (lastSlot > 0) {
             records.append(new Record.ChosenUpTo(lastSlot), Ballot.ZERO);

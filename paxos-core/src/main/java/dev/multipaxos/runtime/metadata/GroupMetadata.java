@@ -142,6 +142,13 @@ public final class GroupMetadata {
         isChanged |= !cursors.isEmpty();
     }
 
+    /** Records that a slot follows the gap of a restore. The change feed serves nothing from before that gap. */
+    public synchronized void resumesAt(long slot) {
+        skipped.restore(slot + 1, List.of());
+        releaseUnreadable();
+        isChanged |= !cursors.isEmpty();
+    }
+
     /** A cursor that the list of skipped commands no longer covers cannot be read, so it must not look healthy. */
     private void releaseUnreadable() {
         for (OpenCursor cursor : cursors.values()) {

@@ -59,6 +59,7 @@ public final class StorageRecovery {
     private final RecordAppender records;
     // the state machine's store holds data from before the cluster existed, and has not recorded slot 1 yet
     private boolean importPending;
+    private long lastSlot; // the last slot that the state includes, during the replay
 
     /**
      * Creates the recovery.
@@ -111,8 +112,13 @@ public final class StorageRecovery {
         long restoreNanos = begin.snapshot().slot() == 0 ? 0 : time.nanoTime() - beforeNanos;
         ReplayCheck responses = new ReplayCheck(
                 execution.responses(), begin.slot(), settings.limits().ring());
+        lastSlot = begin.slot();
         Replay replay =
                 new Replay(begin.slot(), trimmedUpTo, execution.members().now(), (slot, value) -> {
+                    if (slot > lastSlot + 1) {
+                        execution.metadata().resumesAt(slot);
+                    }
+                    lastSlot = slot;
                     execute(slot, value);
                     responses.onExecuted(slot);
                 });
@@ -217,7 +223,7 @@ public final class StorageRecovery {
      * supplies a phrase such as "restored from cluster X up to slot N".
      */
     private void checkRestored(BootstrapConfig.Origin origin, long startSlot, long executed) throws StorageException {
-        if (startSlot > origin.slot()) {
+        if (startSlot > origin.slot() && startSlot != origin.lastSlot()) {
             throw new StorageException(
                     StorageException.Code.FOREIGN,
                     "the state machine's own store holds slot " + startSlot + ", but the directory of node "
@@ -225,7 +231,7 @@ public final class StorageRecovery {
                             + ": the store belongs to the previous cluster. Start with an empty store; the directory"
                             + " contains the complete state",
                     null);
-        } else if (executed < origin.slot()) {
+        } else if (executed < origin.lastSlot()) {
             throw new StorageException(
                     StorageException.Code.DAMAGED,
                     "the directory of node " + settings.node() + " should have been " + origin.text()

@@ -42,7 +42,8 @@ public record GroupEntry(
      * Identifies the data of a group that is restored into a running cluster. An initial replica of such a group does
      * not open until an operator has uploaded that data to its host.
      *
-     * @param slot the last slot of the data
+     * @param slot the slot that the replica's log must reach. If it is the last slot of the data plus the shortest
+     *     {@link dev.multipaxos.core.RestoreGap}, the hosts append a gap. Earlier versions name the last slot itself
      * @param digest distinguishes the data from other data; 0 only in {@link #NONE}
      */
     public record Seed(long slot, long digest) {

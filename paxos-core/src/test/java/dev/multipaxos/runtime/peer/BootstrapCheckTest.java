@@ -34,7 +34,7 @@ class BootstrapCheckTest {
 
     @Test
     void every_differing_setting_is_reported_with_both_values() {
-        BootstrapConfig.Origin past = new BootstrapConfig.Origin(0xf, 0xc, 9, 1, false);
+        BootstrapConfig.Origin past = new BootstrapConfig.Origin(0xf, 0xc, 9, 1, false, 0);
         BootstrapConfig other = new BootstrapConfig(2, 64, 2_000, 8_000, "majority", 2, 2, MEMBERS);
         assertThat(BootstrapCheck.differences(FOUNDING, "here", other.withOrigin(past), "there"))
                 .contains("group 1 here, 2 there")

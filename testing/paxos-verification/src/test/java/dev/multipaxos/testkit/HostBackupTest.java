@@ -229,10 +229,84 @@ class HostBackupTest {
             assertThat(sums).hasSize(count).isSortedAccordingTo(Comparator.reverseOrder());
             assertThat(sums.get(count - 1)).isGreaterThanOrEqualTo(before).isGreaterThanOrEqualTo(sums.get(0) - 1);
         }
-        try (Restoration one = Restoration.ofBackup(file).onlyGroup("r1");
+        try (Restoration one = Restoration.ofBackup(file).onlyGroup("r1").allowDifferentMoments();
                 NewHosts fresh = new NewHosts(directory.resolve("part"), 1)) {
             assertThatThrownBy(() -> one.restore(1, fresh.membership(), "part", fresh.storage(1)))
                     .hasMessageContaining("Transactions may be applied in part");
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void a_backup_has_one_moment_by_default_and_different_moments_are_restored_only_on_request() throws IOException {
+        create(COUNTER, "a", 1);
+        create(COUNTER, "b", 2);
+        Path unpaused = directory.resolve("unpaused.paxos");
+        BackupOptions options = BackupOptions.defaults();
+        assertThat(operator.backUp(old.addresses(), file, options).isConsistent())
+                .isTrue();
+        assertThat(operator.backUp(old.addresses(), unpaused, options.withConsistentGroups(false))
+                        .isConsistent())
+                .isFalse();
+
+        NewHosts fresh = new NewHosts(directory.resolve("new"), 1, 2, 3);
+        try (Restoration whole = Restoration.ofBackup(file);
+                Restoration mixed = Restoration.ofBackup(unpaused);
+                Restoration one = Restoration.ofBackup(unpaused).onlyGroup("a")) {
+            whole.restore(1, fresh.membership(), "whole", fresh.storage(1));
+            one.restore(2, fresh.membership(), "one", fresh.storage(2));
+            assertThatThrownBy(() -> mixed.restore(3, fresh.membership(), "mixed", fresh.storage(3)))
+                    .hasMessageContaining("--allow-different-moments");
+            mixed.allowDifferentMoments().restore(3, fresh.membership(), "mixed", fresh.storage(3));
+        }
+    }
+
+    /** The listener writes in every round of the backup, as a host would that the pause does not reach. */
+    @Test
+    @Tag("slow")
+    void a_backup_that_finds_no_moment_keeps_its_file_marks_it_and_fails() throws IOException {
+        create(COUNTER, "a", 1);
+        create(COUNTER, "b", 2);
+        BackupOptions busy = BackupOptions.defaults()
+                .withProgress(
+                        report -> old.get(1).group(COUNTER, "a").propose(0L).join());
+
+        assertThatThrownBy(() -> operator.backUp(old.addresses(), file, busy))
+                .isInstanceOf(PaxosException.Unavailable.class)
+                .hasMessageContaining(file + " was written, but its groups are from different moments");
+
+        try (NewHosts fresh = new NewHosts(directory.resolve("new"), 1)) {
+            Restoration kept = Restoration.ofBackup(file);
+            assertThat(kept.isConsistent()).isFalse();
+            assertThat(fresh.restore(kept.allowDifferentMoments()).sums()).isEqualTo(Map.of("a", 1L, "b", 2L));
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void a_continuous_backup_seeks_one_moment_only_on_request() throws Exception {
+        create(COUNTER, "a", 1);
+        create(COUNTER, "b", 2);
+        for (boolean isRequested : List.of(false, true)) {
+            Path place = directory.resolve("follow-" + isRequested);
+            Path full = place.resolve("backup-0000000000000000001.paxos");
+            BackupOptions options =
+                    isRequested ? BackupOptions.defaults().withConsistentGroups(true) : BackupOptions.defaults();
+            FutureTask<Boolean> follow = new FutureTask<>(() -> {
+                operator.follow(place, old.addresses(), Duration.ofDays(1), options, news -> {});
+                return true;
+            });
+            Thread thread = new Thread(follow);
+            thread.start();
+            try {
+                Cluster.await(() -> follow.isDone() || Files.exists(full));
+            } finally {
+                thread.interrupt();
+                follow.get();
+            }
+            try (Restoration restoration = Restoration.ofBackup(full)) {
+                assertThat(restoration.isConsistent()).isEqualTo(isRequested);
+            }
         }
     }
 
@@ -260,7 +334,8 @@ class HostBackupTest {
             assertThatThrownBy(() -> recovery.restore(1, fresh.membership(), "test", fresh.storage(1)))
                     .hasMessageContaining("group \"lost\"");
 
-            assertThat(fresh.restore(recovery.allowIncomplete()).sums())
+            assertThat(fresh.restore(recovery.allowIncomplete().allowDifferentMoments())
+                            .sums())
                     .isEqualTo(Map.of("shared", 2L, "own", 7L, "late", 5L));
         }
         try (Restoration stale = Restoration.ofSurvivor(old.storage(1))) {

@@ -145,7 +145,7 @@ class HostFollowTest {
 
     private Map<String, Long> sums(Restoration restoration) throws IOException {
         try (NewHosts fresh = new NewHosts(directory.resolve("new-" + ++restores), 1)) {
-            return fresh.restore(restoration).sums();
+            return fresh.restore(restoration.allowDifferentMoments()).sums();
         }
     }
 

@@ -54,7 +54,7 @@ class HostRestoreTest {
     void a_backup_of_format_3_is_restored_and_survives_a_restart() throws IOException {
         assertThat(BackupReport.verify(GOLDEN, null).problems()).isEmpty();
         try (NewHosts fresh = new NewHosts(directory.path(), 1, 2, 3)) {
-            fresh.restore(Restoration.ofBackup(GOLDEN));
+            fresh.restore(Restoration.ofBackup(GOLDEN).allowDifferentMoments());
             assertThat(fresh.sums()).isEqualTo(Map.of("a", 30L, "b", 10L, "idle", 9L));
             fresh.get(1).group(NewHosts.COUNTER, "idle").propose(1L).join();
             fresh.stopAll();
@@ -80,9 +80,9 @@ class HostRestoreTest {
         try (Restoration first = Restoration.ofBackup(GOLDEN);
                 Restoration again = Restoration.ofBackup(GOLDEN);
                 Restoration earlier = Restoration.ofBackup(GOLDEN, first.time().minusMillis(1))) {
-            first.restore(1, fresh.membership(), "same", fresh.storage(1));
-            again.restore(2, fresh.membership(), "same", fresh.storage(2));
-            earlier.restore(3, fresh.membership(), "same", fresh.storage(3));
+            first.allowDifferentMoments().restore(1, fresh.membership(), "same", fresh.storage(1));
+            again.allowDifferentMoments().restore(2, fresh.membership(), "same", fresh.storage(2));
+            earlier.allowDifferentMoments().restore(3, fresh.membership(), "same", fresh.storage(3));
         }
 
         assertThat(fresh.storage(1).foundingRecord())
@@ -97,7 +97,7 @@ class HostRestoreTest {
     @Test
     void restored_groups_do_not_open_before_all_hosts_have_connected() throws IOException {
         try (NewHosts fresh = new NewHosts(directory.path(), 1, 2, 3);
-                Restoration restoration = Restoration.ofBackup(FULL)) {
+                Restoration restoration = Restoration.ofBackup(FULL).allowDifferentMoments()) {
             restoration.restore(1, fresh.membership(), "test", fresh.storage(1));
             restoration.restore(2, fresh.membership(), "test", fresh.storage(2));
             PaxosHost host = fresh.start(1);
@@ -113,7 +113,7 @@ class HostRestoreTest {
     void a_host_does_not_start_from_a_restore_that_failed_at_any_step() throws IOException {
         for (int steps = 0; ; steps++) {
             try (NewHosts fresh = new NewHosts(directory.resolve("after-" + steps), 1);
-                    Restoration restoration = Restoration.ofBackup(GOLDEN)) {
+                    Restoration restoration = Restoration.ofBackup(GOLDEN).allowDifferentMoments()) {
                 try {
                     restoration.restore(1, fresh.membership(), "test", failingAfter(steps, fresh.storage(1)));
                     assertThat(steps).isGreaterThan(2);

@@ -21,12 +21,14 @@ import dev.multipaxos.transport.netty.HostClient;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /**
  * A cluster of hosts with real files and local sockets. The hosts may have any ids, and either start empty or are
@@ -94,6 +96,16 @@ final class NewHosts implements AutoCloseable {
 
     Path directory(int id) {
         return directory.resolve("host-" + id);
+    }
+
+    /** {@return the first file of a host's journal} */
+    Path oldestSegment(int id) throws IOException {
+        try (Stream<Path> files = Files.walk(directory(id))) {
+            return files.filter(file -> file.toString().endsWith(".log"))
+                    .sorted()
+                    .findFirst()
+                    .orElseThrow();
+        }
     }
 
     FileStorage storage(int id) {

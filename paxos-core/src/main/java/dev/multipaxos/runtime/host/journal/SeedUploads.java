@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.host.journal;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Record;
+import dev.multipaxos.core.RestoreGap;
 import dev.multipaxos.runtime.journal.HistoryWriter;
 import dev.multipaxos.spi.DiskSpace;
 import dev.multipaxos.spi.DurableStorage;
@@ -47,7 +48,7 @@ public final class SeedUploads {
      * Queues a part of the data for a replica that is not running yet. Any thread may call this.
      *
      * @param bootstrapConfig the group's bootstrap configuration
-     * @param slot the last slot of the complete data
+     * @param slot the slot of the group's seed
      * @param then receives the reason for a failure, or an empty string; it runs on the storage thread
      */
     public void add(
@@ -115,25 +116,27 @@ public final class SeedUploads {
             }
         } else if (entry instanceof BackupEntry.Slots slots) {
             for (Record.Chosen next : LogPart.decode(slots.logPart())) {
-                if (next.slot() != writer.lastSlot() + 1) {
+                if (!RestoreGap.follows(writer.lastSlot(), next.slot())) {
                     throw new IOException("slot " + next.slot() + " follows slot " + writer.lastSlot());
                 }
                 writer.append(next);
             }
+        } else if (entry instanceof BackupEntry.End && writer.lastSlot() + RestoreGap.MIN == slot) {
+            finish(replica, writer, writer.hostedGap());
         } else if (entry instanceof BackupEntry.End && writer.lastSlot() == slot) {
-            finish(replica, writer);
+            finish(replica, writer, 0); // Hosts of the operator's earlier version append no gap, and all must agree.
         } else {
             throw new IOException("the data ends with slot " + writer.lastSlot() + " instead of slot " + slot);
         }
     }
 
-    private void finish(GroupStorage replica, HistoryWriter writer) throws IOException {
+    private void finish(GroupStorage replica, HistoryWriter writer, long gap) throws IOException {
         long covered = replica.trimmedUpTo(replica.number());
         journal.sync();
         journal.storage()
                 .trimGroups(List.of(new DurableStorage.GroupTrim(replica.number(), covered, 0, 0)), Long.MAX_VALUE);
         replica.trimmed(covered);
-        writer.finish(List.of());
+        writer.finish(List.of(), gap);
         journal.sync();
         replica.closedOffline();
         abandon(replica);

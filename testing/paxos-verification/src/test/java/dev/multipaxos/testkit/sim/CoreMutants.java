@@ -212,8 +212,8 @@ final class CoreMutants {
                         "Election",
                         "BALLOT_USED_TWICE",
                         "a candidate reuses its previous ballot",
-                        "new Ballot(Math.max(promised.round(), seenRound) + 1, self)",
-                        "new Ballot(promised.node() == self ? promised.round() : Math.max(promised.round(), seenRound) + 1, self)"));
+                        "Math.max(promised.round(), seenRound)) + 1",
+                        "promised.node() == self ? promised.round() - 1 : Math.max(promised.round(), seenRound)) + 1"));
     }
 
     /** Bugs in learning, retaining and reading chosen values. */

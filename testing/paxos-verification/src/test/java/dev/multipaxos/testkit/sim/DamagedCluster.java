@@ -39,6 +39,7 @@ final class DamagedCluster {
     private final List<String> history = new ArrayList<>();
     private List<String> addresses = List.of();
     private int lastNumber;
+    private long keptSlot; // The highest slot that was acknowledged before the last recovery.
     private int generation;
     private long ticks;
     private long lackingSinceTick;
@@ -121,6 +122,7 @@ final class DamagedCluster {
         if (!call.isDone() || call.isCompletedExceptionally()) {
             return false;
         }
+        check(call.join() > keptSlot, "reused slot: the old cluster has acknowledged slot " + keptSlot);
         acknowledged.put(number, call.join());
         check(at.hasFailed() || hasAll(at), "silent loss: " + at.address + " serves without acknowledged commands");
         return true;
@@ -235,6 +237,7 @@ final class DamagedCluster {
                 ? Restoration.ofSurvivingHosts(survivors, stores)
                 : Restoration.ofSurvivor(survivors.get(0), stores)) {
             long slot = slotOf(restoration);
+            keptSlot = acknowledged.values().stream().reduce(0L, Math::max);
             boolean loses = acknowledged.values().removeIf(its -> its > slot);
             check(mayLose || !loses, "the recovery ends at slot " + slot + ", although the disks have more");
             check(
