@@ -10,9 +10,7 @@ import dev.multipaxos.runtime.config.GroupConfig;
 import dev.multipaxos.runtime.execution.Execution;
 import dev.multipaxos.runtime.execution.ReplacedJar;
 import dev.multipaxos.runtime.loop.InterruptFlag;
-import dev.multipaxos.runtime.loop.NodeLog;
 import dev.multipaxos.runtime.peer.FeatureGuard;
-import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.CommandReader;
 import dev.multipaxos.wire.MetadataUpdate;
@@ -28,8 +26,6 @@ import org.jspecify.annotations.Nullable;
  * @param <C> the command type
  */
 public final class CommandAdmission<C> {
-    private static final OneLineLog LOG = NodeLog.of(CommandAdmission.class);
-
     /** The payload to put in the log, or the reason for a refusal. */
     record Decision(Bytes payload, @Nullable String refusal) {}
 
