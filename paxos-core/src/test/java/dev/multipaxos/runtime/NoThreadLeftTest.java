@@ -62,7 +62,7 @@ class NoThreadLeftTest {
     void shutdown_does_not_wait_forever_for_a_thread_that_never_started() throws InterruptedException {
         NodeThreads threads = new NodeThreads(1, null);
         threads.forCallbacks("callbacks").newThread(() -> {});
-        Thread closing = new Thread(threads::awaitEnd);
+        Thread closing = new Thread(() -> threads.awaitEnd(Long.MAX_VALUE));
         closing.setDaemon(true);
         closing.start();
         closing.join(10_000);

@@ -33,6 +33,8 @@ class SupervisorTest {
     private final PriorityQueue<Timer> timers = new PriorityQueue<>(Comparator.comparingLong(Timer::dueMillis));
     private final WorkProblems problems = new WorkProblems();
     private final List<Run> runs = new ArrayList<>();
+    private final WorkOwner owner = new WorkOwner();
+    private boolean isAwaited;
     private long nowMillis;
     private WorkScope.State state = WorkScope.State.READY;
     private @Nullable PaxosException gone;
@@ -44,6 +46,11 @@ class SupervisorTest {
                 throw gone;
             }
             return state;
+        }
+
+        @Override
+        public WorkOwner owner() {
+            return owner;
         }
 
         @Override
@@ -77,6 +84,11 @@ class SupervisorTest {
             @Override
             public boolean waitsThroughOutages() {
                 return true;
+            }
+
+            @Override
+            public boolean isAwaited() {
+                return isAwaited;
             }
 
             @Override
@@ -206,6 +218,46 @@ class SupervisorTest {
         assertThat(problems.describe()).singleElement().asString().endsWith("the group was removed");
         passSeconds(100);
         assertThat(timers).isEmpty();
+    }
+
+    @Test
+    void work_that_calls_are_waiting_for_has_no_long_pauses() {
+        Supervisor supervisor = start("job");
+        for (int failures = 0; failures < 10; failures++) {
+            passSeconds(6);
+            last().fail(new PaxosException.Unavailable("no leader"));
+        }
+        int before = runs.size();
+
+        isAwaited = true;
+        supervisor.hurry();
+        passSeconds(0);
+        assertThat(runs).hasSize(before + 1);
+        last().fail(new PaxosException.Unavailable("no leader"));
+        passSeconds(1);
+        assertThat(runs).hasSize(before + 2);
+
+        supervisor.hurry();
+        passSeconds(6);
+        assertThat(runs).as("the runs after the replaced pause has ended too").hasSize(before + 2);
+    }
+
+    @Test
+    void work_starts_only_when_its_owner_resumes_and_never_after_the_owner_was_closed() {
+        owner.pause();
+        Supervisor early = start("early");
+        passSeconds(60);
+        assertThat(runs).isEmpty();
+        owner.resume();
+        assertThat(runs).hasSize(1);
+
+        owner.close(new PaxosException.NodeStopped("closed", null, false));
+        Supervisor late = start("late");
+        last().returned().complete(true);
+
+        assertThat(runs).hasSize(1);
+        assertThat(List.of(early.ended(), late.ended())).allMatch(CompletableFuture::isCompletedExceptionally);
+        assertThat(problems.describe()).isEmpty();
     }
 
     @Test
