@@ -14,6 +14,7 @@ import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.math.RoundingMode;
 import java.net.URI;
+import java.nio.CharBuffer;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.JDBCType;
@@ -25,10 +26,12 @@ import java.sql.Types;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.sql.rowset.serial.SerialBlob;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -99,7 +102,7 @@ class JdbcValuesTest {
                         .add(
                                 random.nextBoolean()
                                         ? BigDecimal.valueOf(random.nextInt(3) - 1)
-                                        : BigDecimal.valueOf(5 * (random.nextInt(5) - 2), 1));
+                                        : BigDecimal.valueOf(5L * (random.nextInt(5) - 2), 1));
         };
         return random.nextBoolean() ? size : size.negate();
     }
@@ -203,7 +206,7 @@ class JdbcValuesTest {
             BigInteger whole = exact.setScale(0, RoundingMode.DOWN).toBigInteger();
             ResultSet row = row(connection, "SELECT ? AS n", value);
             for (Class<?> type : getters.keySet()) {
-                boolean fits = whole.bitLength() < bits.get(type);
+                boolean fits = whole.bitLength() < Objects.requireNonNull(bits.get(type));
                 assertNumber(row, getters.get(type), fits, whole);
                 assertNumber(row, r -> r.getObject(1, type), fits && isWhole(exact), whole);
             }
@@ -301,7 +304,7 @@ class JdbcValuesTest {
         List<Setter<String>> setters = List.of(
                 (s, text) -> s.setString(1, text),
                 (s, text) -> s.setNString(1, text),
-                (s, text) -> s.setObject(1, new StringBuilder(text)),
+                (s, text) -> s.setObject(1, CharBuffer.wrap(text)),
                 (s, text) -> s.setObject(1, text, Types.VARCHAR),
                 (s, text) -> s.setCharacterStream(1, new StringReader(text), text.length()),
                 (s, text) -> s.setNCharacterStream(1, new StringReader(text)),
@@ -384,7 +387,7 @@ class JdbcValuesTest {
         assertState("22018", () -> row.getObject(4, Swapped.class));
     }
 
-    private String stored(Object value, JDBCType type) throws Exception {
+    private String stored(@Nullable Object value, JDBCType type) throws Exception {
         try {
             return bound("SELECT quote(?)", (s, given) -> s.setObject(1, given, type), value)
                     .getString(1);

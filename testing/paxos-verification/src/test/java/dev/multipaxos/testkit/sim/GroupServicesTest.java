@@ -65,7 +65,8 @@ class GroupServicesTest {
 
         @Override
         public Request decode(Bytes request) {
-            return new Request(Action.READ, true, true, deadlineNanos -> CompletableFuture.completedFuture(request));
+            return new Request(
+                    Action.READ, true, true, false, deadlineNanos -> CompletableFuture.completedFuture(request));
         }
 
         @Override
