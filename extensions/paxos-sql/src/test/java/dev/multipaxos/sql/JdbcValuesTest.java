@@ -389,7 +389,7 @@ class JdbcValuesTest {
 
     private String stored(@Nullable Object value, JDBCType type) throws Exception {
         try {
-            return bound("SELECT quote(?)", (s, given) -> s.setObject(1, given, type), value)
+            return bound("SELECT quote(?)", (s, target) -> s.setObject(1, value, target), type)
                     .getString(1);
         } catch (SQLDataException e) {
             return e.getSQLState();
