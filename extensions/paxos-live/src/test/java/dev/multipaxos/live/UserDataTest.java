@@ -258,6 +258,8 @@ class UserDataTest {
         awaitHealth(where);
 
         assertThat(health().toString()).contains(what, "the member's log");
+        // The health reports the failure a moment before the last turn of the event loop.
+        await(() -> catchThrowable(group.propose("harmless")::join) != null);
         Throwable ofOtherCaller = failureOf(group.propose("harmless"));
         assertThat(ofOtherCaller).isInstanceOf(PaxosException.NodeStopped.class).hasMessageContainingAll(where, what);
         assertOnlyInCauseAndLog(ofOtherCaller);

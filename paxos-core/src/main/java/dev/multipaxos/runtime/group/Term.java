@@ -8,6 +8,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.calls.ProposeCall;
 import dev.multipaxos.work.AbortableCalls;
 import dev.multipaxos.work.Attempt;
+import dev.multipaxos.work.CommandHold;
 import dev.multipaxos.work.KnownCursors;
 import dev.multipaxos.work.ScopedCarrier;
 import dev.multipaxos.work.Supervisor;
@@ -119,9 +120,8 @@ final class Term<C, R> implements LeaderTerm<C, R> {
     }
 
     private CompletableFuture<R> submit(C command, @Nullable Bookmark seen, Duration deadline) {
-        return isActive()
-                ? replica.propose(command, deadline, seen, parent.owner().holdOf(parent.groupKey()), token)
-                : refused("command");
+        CommandHold hold = parent.owner().holdOf(parent.groupKey());
+        return isActive() ? replica.propose(command, deadline, seen, hold, token) : refused("command");
     }
 
     private <T> CompletableFuture<T> refused(String what) {

@@ -15,6 +15,7 @@ import dev.multipaxos.GroupType;
 import dev.multipaxos.Member;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosGroup;
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.fixtures.Await;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.operator.BackupKeys;
@@ -25,6 +26,8 @@ import dev.multipaxos.operator.Operator;
 import dev.multipaxos.operator.Restoration;
 import dev.multipaxos.operator.RestoredGroup;
 import dev.multipaxos.operator.RestoredGroup.State;
+import dev.multipaxos.spi.ForwardingTransport;
+import dev.multipaxos.spi.Transport;
 import dev.multipaxos.transport.netty.HostClient;
 import dev.multipaxos.transport.netty.NettyTransport;
 import java.io.ByteArrayOutputStream;
@@ -45,6 +48,7 @@ import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -267,13 +271,25 @@ class HostBackupTest {
     void a_backup_that_finds_no_moment_keeps_its_file_marks_it_and_fails() throws IOException {
         create(COUNTER, "a", 1);
         create(COUNTER, "b", 2);
-        BackupOptions busy = BackupOptions.defaults()
-                .withProgress(
-                        report -> old.get(1).group(COUNTER, "a").propose(0L).join());
+        // Each request outlasts a pause and finds a new slot, so no two rounds agree.
+        Transport slow = new ForwardingTransport(NettyTransport.tcp()) {
+            @Override
+            public void ask(String address, Bytes hello, Bytes request, Answer answer) {
+                old.get(1).group(COUNTER, "a").propose(0L).join();
+                super.ask(address, hello, request, answer);
+            }
 
-        assertThatThrownBy(() -> operator.backUp(old.addresses(), file, busy))
-                .isInstanceOf(PaxosException.Unavailable.class)
-                .hasMessageContaining(file + " was written, but its groups are from different moments");
+            @Override
+            public @Nullable Link openLink(String address, Bytes hello, LinkListener listener) {
+                return null; // The operator then sends each request with ask.
+            }
+        };
+
+        try (Operator busy = Operator.start(slow)) {
+            assertThatThrownBy(() -> busy.backUp(old.addresses(), file, BackupOptions.defaults()))
+                    .isInstanceOf(PaxosException.Unavailable.class)
+                    .hasMessageContaining(file + " was written, but its groups are from different moments");
+        }
 
         try (NewHosts fresh = new NewHosts(directory.resolve("new"), 1)) {
             Restoration kept = Restoration.ofBackup(file);

@@ -18,8 +18,8 @@ final class TermMutants {
                         "TERM_ASKS_WHO_LEADS",
                         "an ended term accepts a command if its member leads again, because it checks a flag instead"
                                 + " of its ballot",
-                        "isActive() ? replica.propose(command, deadline, seen, token)",
-                        "replica.isLeader() ? replica.propose(command, deadline, seen, replica.terms().token())")
+                        "isActive() ? replica.propose(command, deadline, seen, hold, token)",
+                        "replica.isLeader() ? replica.propose(command, deadline, seen, hold, replica.terms().token())")
                 .foundBy("testkit.sim.LeaderReturnsFaultTest"
                         + ".a_term_has_no_effect_after_the_leadership_has_left_and_returned"));
     }
