@@ -105,7 +105,8 @@ module dev.multipaxos {
             dev.multipaxos.transport.netty;
     exports dev.multipaxos.wire.locks to
             dev.multipaxos.locks,
-            dev.multipaxos.testkit;
+            dev.multipaxos.testkit,
+            dev.multipaxos.transport.netty;
     exports dev.multipaxos.wire.peer to
             dev.multipaxos.testkit,
             dev.multipaxos.transport.netty;

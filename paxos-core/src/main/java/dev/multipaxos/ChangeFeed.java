@@ -9,6 +9,7 @@ import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.client.FeedRequest;
 import dev.multipaxos.wire.client.FeedResponse;
 import dev.multipaxos.wire.stored.StoredCursor;
+import dev.multipaxos.work.LongWaits;
 import dev.multipaxos.work.ScopedCarrier;
 import dev.multipaxos.work.WorkScope;
 import java.time.Duration;
@@ -240,17 +241,31 @@ public final class ChangeFeed<C> {
      * Reads the changes from a position on.
      *
      * @param from the first position to include
-     * @param wait the longest time to wait if the position is at the end of the log; it is capped at 5 s
+     * @param wait the longest time to wait if the position is at the end of the log; it is capped at 5 s. A read that
+     *     may wait counts as a {@linkplain RemoteGroup#watch watch}, and not as a call
      */
     public CompletableFuture<Page<C>> read(Position from, Duration wait) {
         if (wait.isNegative()) {
             throw new IllegalArgumentException("the time to wait must not be negative, but is " + wait);
         }
         int millis = (int) (wait.compareTo(WAIT_MAX) > 0 ? WAIT_MAX : wait).toMillis();
-        return send(new FeedRequest(null, from.slot(), from.index(), millis))
+        FeedRequest request = new FeedRequest(null, from.slot(), from.index(), millis);
+        return (request.isLongWait() ? sendLongWait(request) : send(request))
                 .thenApply(page -> new Page<>(
                         page.commands().stream().map(this::decode).toList(),
                         new Position(page.nextSlot(), page.nextIndex())));
+    }
+
+    private CompletableFuture<FeedResponse> sendLongWait(FeedRequest request) {
+        LongWaits waits = ScopedCarrier.of(carrier).scopes().get().owner().longWaits();
+        try {
+            waits.enter(0);
+        } catch (PaxosException.Overloaded full) {
+            return CompletableFuture.failedFuture(full);
+        }
+        return CompletableFuture.completedFuture(request)
+                .thenCompose(this::send)
+                .whenComplete((response, failure) -> waits.leave(0));
     }
 
     private Change<C> decode(FeedResponse.Executed command) {

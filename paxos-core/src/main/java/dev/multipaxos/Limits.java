@@ -28,7 +28,8 @@ import java.util.List;
  * @param pendingCalls the maximum number of pending requests on this node, including those of its clients. Default
  *     65,536. Further requests fail with {@link PaxosException.Overloaded}. A higher limit absorbs longer bursts, but
  *     the last requests of a burst then wait longer. If some callers fill the limit, those with few pending requests
- *     may exceed it by an eighth together
+ *     may exceed it by an eighth together. The same limit applies separately to the watches of clients, and to the
+ *     application's observed locks and waiting reads of the change feed
  * @param memoryBytes the maximum total payload that a node holds, in bytes. At most three quarters of the heap, default
  *     256 MiB (see {@link #defaults}). This memory is divided among {@link #pendingBytes}, {@link #arrivingBytes},
  *     {@link #inFlightBytes}, {@link #retainedBytes} and the results that client sessions cache for retried commands.

@@ -55,6 +55,12 @@ public final class PaxosHost implements AutoCloseable {
         this.transport = settings.options().transport();
         this.launcher = HostRuntime.launch(settings);
         this.runtime = launcher.runtime();
+        runtime.work()
+                .longWaits()
+                .limit(
+                        settings.options().limits.pendingCalls(),
+                        settings.options().limits.pendingBytes(),
+                        "Limits.pendingCalls");
         this.types = settings.types();
         this.callDeadline = settings.options().timing.callDeadline();
         this.limits = settings.options().limits;

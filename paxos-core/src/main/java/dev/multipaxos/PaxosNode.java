@@ -82,6 +82,9 @@ public final class PaxosNode<C, R extends @Nullable Object> implements LocalGrou
     private PaxosNode(NodeSettings<C, R> settings) {
         this.launcher = NodeStart.launch(settings);
         this.runtime = launcher.runtime();
+        runtime.work()
+                .longWaits()
+                .limit(settings.limits().pendingCalls(), settings.limits().pendingBytes(), "Limits.pendingCalls");
         this.stateMachine = settings.stateMachine();
         this.commandCodec = settings.commands();
         this.callDeadline = settings.timing().callDeadline();

@@ -80,7 +80,8 @@ public interface RemoteGroup<C, R extends @Nullable Object> extends GroupHandle<
      * the client switches to another member within a few seconds.
      *
      * <p>The member runs the query again after commands that may affect the result ({@link StateMachine#topic}). A
-     * watch counts as one pending call on both this client and the member.
+     * watch does not count as a call. A client can have as many watches as pending calls ({@code inFlight}), and a
+     * further one ends at once with {@link PaxosException.Overloaded}.
      *
      * <p>The nearest member evaluates the query. The client also switches if that member's state machine is 2 s behind
      * another member's. A watch gets no result while its query blocks the member's apply thread. A member accepts up to

@@ -24,6 +24,8 @@ import java.util.concurrent.CompletableFuture;
  *       exception</td></tr>
  *   <tr><td>The query has stopped a member with a {@link StoreFailedException}</td> <td>ends with {@code
  *       QueryFailed}</td> <td>does not apply</td></tr>
+ *   <tr><td>The client already has as many watches as its {@code inFlight} allows</td> <td>ends at once with {@code
+ *       Overloaded}</td> <td>does not apply</td></tr>
  *   <tr><td>The client is closed</td> <td>ends with {@code NodeStopped}</td> <td>does not apply</td></tr>
  * </table>
  *

@@ -94,8 +94,9 @@ public final class Attempt {
         end();
     }
 
-    Supervisor supervisor() {
-        return supervisor;
+    /** Stops the work permanently, even if this attempt has ended. */
+    public void failPermanently(Throwable cause) {
+        supervisor.stop(cause);
     }
 
     /** Reports that the work is healthy, so that its earlier failures no longer count. */

@@ -263,7 +263,7 @@ public final class Supervisor implements Watch {
     }
 
     /** Stops the work permanently because of a failure. */
-    private void stop(Throwable cause) {
+    void stop(Throwable cause) {
         stop(cause, false);
     }
 
@@ -307,7 +307,7 @@ public final class Supervisor implements Watch {
                     Failures.describe(cause));
             Attempt term = scope.term();
             if (term != null) { // The next term would start the failed work again.
-                term.supervisor().stop(cause);
+                term.failPermanently(cause);
             }
             startThread(() -> stopped.completeExceptionally(cause));
         }

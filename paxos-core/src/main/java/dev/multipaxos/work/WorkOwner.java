@@ -34,6 +34,7 @@ public final class WorkOwner {
     // The threads that are running work, each with the registration to which that work belongs.
     private final Map<Thread, Supervisor> running = new ConcurrentHashMap<>();
     private final Map<Object, CommandHold> holds = new ConcurrentHashMap<>(); // by WorkScope.groupKey
+    private final LongWaits longWaits = new LongWaits();
     private volatile CompletableFuture<Void> resumed = CompletableFuture.completedFuture(null);
     private volatile @Nullable PaxosException closed;
 
@@ -57,6 +58,10 @@ public final class WorkOwner {
                 running.remove(thread);
             }
         }
+    }
+
+    public LongWaits longWaits() {
+        return longWaits;
     }
 
     // ---- subscriptions

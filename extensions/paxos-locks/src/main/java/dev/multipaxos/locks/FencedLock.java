@@ -35,7 +35,7 @@ public final class FencedLock implements AutoCloseable {
     static FencedLock start(LockSession session, ClaimHandle claim, long token, long confirmedNanos) {
         FencedLock lock = new FencedLock(session, claim, token, confirmedNanos);
         lock.scheduleTick();
-        claim.withdrawn.thenRun(() -> lock.lose("its Locks instance was closed"));
+        claim.withdrawn.thenRun(lock::onWithdrawn);
         return lock;
     }
 
@@ -128,6 +128,13 @@ public final class FencedLock implements AutoCloseable {
                 }
             }
         });
+    }
+
+    /** Closing the locks releases thousands at once, and is no cause for a warning. */
+    private void onWithdrawn() {
+        if (end()) {
+            Thread.startVirtualThread(() -> lost.complete("its Locks instance was closed"));
+        }
     }
 
     /**

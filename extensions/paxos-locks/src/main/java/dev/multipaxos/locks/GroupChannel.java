@@ -10,7 +10,10 @@ import dev.multipaxos.wire.locks.LockReply;
 import dev.multipaxos.wire.locks.LockRequest;
 import dev.multipaxos.wire.locks.LockRequest.Kind;
 import dev.multipaxos.wire.locks.LockResponse;
+import dev.multipaxos.work.LongWaits;
+import dev.multipaxos.work.ScopedCarrier;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -24,6 +27,7 @@ final class GroupChannel extends LockChannel {
     private final GroupHandle<?, ?> group;
     // All watches that know the same holder share one request, which outlives a watch that is closed.
     private final Map<LockRequest, CompletableFuture<LockReply>> polls = new ConcurrentHashMap<>();
+    private final Map<String, Integer> watchCounts = new HashMap<>(); // by lock; guarded by itself
 
     GroupChannel(GroupHandle<?, ?> group) {
         this.group = group;
@@ -36,7 +40,46 @@ final class GroupChannel extends LockChannel {
 
     @Override
     Watch watch(String name, Consumer<LockReply> listener) {
-        return HolderWatch.start(this, name, listener);
+        HolderWatch watch = new HolderWatch(this, name, listener);
+        LongWaits waits = ScopedCarrier.scopeOf(group).owner().longWaits();
+        try {
+            countWatch(name, 1, waits);
+        } catch (PaxosException.Overloaded full) {
+            watch.fail(full);
+            return watch;
+        }
+        watch.ended().whenComplete((_, _) -> countWatch(name, -1, waits));
+        watch.start();
+        return watch;
+    }
+
+    /** The watches of one lock share their requests, so they count as one long wait. */
+    private void countWatch(String name, int change, LongWaits waits) {
+        synchronized (watchCounts) {
+            if (!watchCounts.containsKey(name)) {
+                waits.enter(0);
+            }
+            if (watchCounts.merge(name, change, (count, more) -> count + more == 0 ? null : count + more) == null) {
+                waits.leave(0);
+            }
+        }
+    }
+
+    @Override
+    CompletableFuture<LockReply> inspectForObserver(String name) {
+        return askForObserver(LockRequest.of(Kind.INSPECT, name));
+    }
+
+    /** {@return the current holder, with which a watch begins} */
+    CompletableFuture<LockReply> firstHolder(String name) {
+        return askForObserver(new LockRequest(Kind.HOLDER, name, LockRequest.NO_CLAIM, HolderWatch.UNKNOWN, ""));
+    }
+
+    /** A member responds at once. The time to wait only makes the query count as a part of the observer's wait. */
+    private CompletableFuture<LockReply> askForObserver(LockRequest query) {
+        return CompletableFuture.completedFuture(new LockCall(query, POLL_MILLIS))
+                .thenCompose(this::call)
+                .thenApply(LockChannel::checked);
     }
 
     @Override

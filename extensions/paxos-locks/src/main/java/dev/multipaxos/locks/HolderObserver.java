@@ -1,7 +1,9 @@
 package dev.multipaxos.locks;
 
 import dev.multipaxos.GroupHandle;
+import dev.multipaxos.PaxosException;
 import dev.multipaxos.Watch;
+import dev.multipaxos.util.Completions;
 import dev.multipaxos.wire.locks.LockReply;
 import dev.multipaxos.work.Attempt;
 import dev.multipaxos.work.Failures;
@@ -17,6 +19,7 @@ final class HolderObserver implements Work {
     private final LockChannel channel;
     private final String name;
     private final Consumer<? super Optional<LockHolder>> listener;
+    private volatile boolean wasAdmitted;
     private volatile long reportedToken = -1;
 
     private HolderObserver(LockChannel channel, String name, Consumer<? super Optional<LockHolder>> listener) {
@@ -54,7 +57,14 @@ final class HolderObserver implements Work {
     public CompletableFuture<?> start(Attempt attempt) {
         Watch watch = channel.watch(name, holder -> attempt.callApplication(() -> report(attempt, holder)));
         attempt.onEnd(watch::close);
-        return watch.ended();
+        CompletableFuture<Void> ended = watch.ended();
+        if (!wasAdmitted
+                && ended.isCompletedExceptionally()
+                && Completions.unwrap(ended.exceptionNow()) instanceof PaxosException.Overloaded full) {
+            attempt.failPermanently(full); // The observer is beyond the limit on long waits.
+        }
+        wasAdmitted = true;
+        return ended;
     }
 
     /** A new attempt begins with the current holder, which the listener may already know. */

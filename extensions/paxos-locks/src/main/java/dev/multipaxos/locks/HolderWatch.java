@@ -4,8 +4,6 @@ import dev.multipaxos.Watch;
 import dev.multipaxos.util.Completions;
 import dev.multipaxos.util.Delays;
 import dev.multipaxos.wire.locks.LockReply;
-import dev.multipaxos.wire.locks.LockRequest;
-import dev.multipaxos.wire.locks.LockRequest.Kind;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -14,31 +12,32 @@ import java.util.function.Consumer;
 @SuppressWarnings("FutureReturnValueIgnored") // The callbacks handle all outcomes.
 final class HolderWatch implements Watch {
     private static final long RETRY_MILLIS = 250;
-    private static final long UNKNOWN = -1;
+    static final long UNKNOWN = Long.MAX_VALUE; // No holder has this token.
 
     private final GroupChannel channel;
     private final String name;
     private final Consumer<LockReply> listener;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-    private HolderWatch(GroupChannel channel, String name, Consumer<LockReply> listener) {
+    HolderWatch(GroupChannel channel, String name, Consumer<LockReply> listener) {
         this.channel = channel;
         this.name = name;
         this.listener = listener;
     }
 
-    static Watch start(GroupChannel channel, String name, Consumer<LockReply> listener) {
-        HolderWatch watch = new HolderWatch(channel, name, listener);
-        watch.poll(UNKNOWN);
-        return watch;
+    void start() {
+        poll(UNKNOWN);
+    }
+
+    void fail(Throwable why) {
+        ended.completeExceptionally(why);
     }
 
     private void poll(long token) {
         if (ended.isDone()) {
             return;
         }
-        CompletableFuture<LockReply> reply =
-                token == UNKNOWN ? channel.send(LockRequest.of(Kind.HOLDER, name)) : channel.poll(name, token);
+        CompletableFuture<LockReply> reply = token == UNKNOWN ? channel.firstHolder(name) : channel.poll(name, token);
         reply.whenComplete((holder, failure) -> {
             if (failure == null) {
                 onHolder(token, holder);

@@ -37,8 +37,19 @@ abstract class LockChannel {
 
     /** Removes the callers that have timed out from the head of a lock's queue, and returns the holder that remains. */
     final CompletableFuture<LockReply> liveHolder(String name) {
-        return send(LockRequest.of(Kind.INSPECT, name))
-                .thenCompose(first -> first.number() == 0 ? CompletableFuture.completedFuture(first) : expire(first));
+        return send(LockRequest.of(Kind.INSPECT, name)).thenCompose(this::expireIfDue);
+    }
+
+    /** Like {@link #liveHolder}, for the periodic check of an observer. */
+    final CompletableFuture<LockReply> checkObserved(String name) {
+        return inspectForObserver(name).thenCompose(this::expireIfDue);
+    }
+
+    /** Sends an {@code INSPECT} query in such a way that thousands of them leave room for the application's calls. */
+    abstract CompletableFuture<LockReply> inspectForObserver(String name);
+
+    private CompletableFuture<LockReply> expireIfDue(LockReply first) {
+        return first.number() == 0 ? CompletableFuture.completedFuture(first) : expire(first);
     }
 
     /**

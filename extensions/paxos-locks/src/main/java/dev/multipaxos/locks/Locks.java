@@ -226,7 +226,9 @@ public final class Locks implements AutoCloseable {
      * @param name the name of the lock or election
      * @param listener receives the holder, or empty if the lock is free. It runs on a thread of the {@link
      *     GroupHandle}, and must not block. If it throws, it receives the current holder again after a pause
-     * @return the watch, which also ends when this instance is closed
+     * @return the watch, which also ends when this instance is closed. It ends at once with {@link
+     *     PaxosException.Overloaded} if the handle's client, node or host has reached its limit on watches. The
+     *     observers of one lock count once with {@link #on}
      */
     public Watch observe(String name, Consumer<? super Optional<LockHolder>> listener) {
         Objects.requireNonNull(listener, "listener");
@@ -243,7 +245,7 @@ public final class Locks implements AutoCloseable {
 
     private void expireHolders(String name, Watch watch) {
         if (!watch.ended().isDone()) {
-            channel.liveHolder(name)
+            channel.checkObserved(name)
                     .whenComplete((holder, failure) ->
                             session.schedule(session.intervalNanos(), () -> expireHolders(name, watch)));
         }

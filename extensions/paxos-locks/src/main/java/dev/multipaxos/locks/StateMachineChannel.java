@@ -12,7 +12,9 @@ import dev.multipaxos.wire.locks.LockReply;
 import dev.multipaxos.wire.locks.LockRequest;
 import dev.multipaxos.wire.locks.LockRequest.Kind;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -27,6 +29,10 @@ final class StateMachineChannel<C, R> extends LockChannel {
 
     private static final NoPosition NO_POSITION = new NoPosition(0, Instant.EPOCH);
 
+    private static final int CHECKS_AT_ONCE = 16;
+
+    // The latest checks of observers. Each further check waits for the oldest of these. Guarded by itself.
+    private final Queue<CompletableFuture<LockReply>> checks = new ArrayDeque<>();
     private final GroupHandle<C, R> group;
     private final Function<byte[], ? extends C> wrap;
     private final Function<? super R, byte[]> unwrap;
@@ -46,6 +52,22 @@ final class StateMachineChannel<C, R> extends LockChannel {
             return PriorityCalls.submit(() -> group.propose(message)).thenApply(this::decode);
         }
         return (request.isCommand() ? group.propose(message) : read(message)).thenApply(this::decode);
+    }
+
+    /** The checks are ordinary reads here, so those of many observers would use up the limit on calls. */
+    @Override
+    CompletableFuture<LockReply> inspectForObserver(String name) {
+        CompletableFuture<Void> turn = new CompletableFuture<>();
+        CompletableFuture<LockReply> check = turn.thenCompose(_ -> send(LockRequest.of(Kind.INSPECT, name)));
+        CompletableFuture<?> earlier;
+        synchronized (checks) {
+            checks.add(check);
+            earlier = checks.size() > CHECKS_AT_ONCE ? checks.remove() : CompletableFuture.completedFuture(0);
+        }
+        // Checks that fail at once must not call each other recursively.
+        CompletableFuture<?> unused =
+                earlier.whenCompleteAsync((_, _) -> turn.complete(null), Thread::startVirtualThread);
+        return check;
     }
 
     private CompletableFuture<R> read(C query) {

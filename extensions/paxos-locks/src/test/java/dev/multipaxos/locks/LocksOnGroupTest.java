@@ -22,6 +22,7 @@ import dev.multipaxos.Timing;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.fixtures.Warnings;
 import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.Operator;
 import dev.multipaxos.operator.Restoration;
@@ -35,6 +36,7 @@ import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
 import dev.multipaxos.wire.locks.LockRequest;
 import dev.multipaxos.wire.locks.LockRequest.Kind;
+import java.lang.management.ManagementFactory;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,6 +51,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -201,6 +204,29 @@ class LocksOnGroupTest {
                 .isInstanceOf(PaxosException.Unavailable.class)
                 .hasMessageContaining("may be free");
         assertThat(new GroupChannel(group).ageNanos(Long.MAX_VALUE).join()).isLessThan(LockRules.TIMEOUT_MAX.toNanos());
+    }
+
+    @Test
+    void closing_releases_many_locks_without_a_thread_or_a_warning_for_each() throws Exception {
+        var node = node(new Counter(), CODEC, "data");
+        Locks locks = locks(node);
+        List<Future<FencedLock>> acquisitions = new ArrayList<>();
+        try (ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor()) {
+            IntStream.range(0, 300).forEach(i -> acquisitions.add(callers.submit(() -> locks.acquire("lock " + i))));
+        }
+        long threadsBefore = ManagementFactory.getThreadMXBean().getTotalStartedThreadCount();
+
+        try (Warnings warnings = new Warnings()) {
+            locks.close();
+            for (Future<FencedLock> lock : acquisitions) {
+                assertThat(lock.get().lost().get()).contains("closed");
+            }
+            assertThat(warnings.lines()).noneMatch(line -> line.contains("lost lock 'lock "));
+        }
+
+        assertThat(ManagementFactory.getThreadMXBean().getTotalStartedThreadCount() - threadsBefore)
+                .isLessThan(100);
+        assertThat(token(locks(node), "lock 299")).isEmpty();
     }
 
     @Test

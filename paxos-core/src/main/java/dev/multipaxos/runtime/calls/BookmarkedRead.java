@@ -18,6 +18,11 @@ final class BookmarkedRead implements ReadTask {
     }
 
     @Override
+    public long caller() {
+        return read.caller();
+    }
+
+    @Override
     public long deadlineNanos() {
         return read.deadlineNanos();
     }

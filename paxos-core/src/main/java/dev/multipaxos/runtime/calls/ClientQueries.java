@@ -52,7 +52,7 @@ final class ClientQueries {
      */
     private static final long LEADERLESS_WATCH_NANOS = 1_000_000_000L;
 
-    /** Watches and some services have a separate budget, of {@code Limits.pendingBytes} divided by this number. */
+    /** Long waits and locks each have a separate budget, of {@code Limits.pendingBytes} divided by this number. */
     private static final int WATCHING_SHARE = 16;
 
     /**
@@ -72,6 +72,7 @@ final class ClientQueries {
     private final Applier apply;
     private final RequestBudget requestBudget;
     private final RequestBudget watching;
+    private final RequestBudget separate;
     private final IntSupplier knownLeader;
     private final LongPredicate isBehindPeers;
     private final GroupServices services;
@@ -94,6 +95,8 @@ final class ClientQueries {
         this.knownLeader = parts.leader();
         this.isBehindPeers = parts.isBehindPeers();
         this.watching = new RequestBudget(
+                settings.limits().pendingCalls(), settings.limits().pendingBytes() / WATCHING_SHARE);
+        this.separate = new RequestBudget(
                 settings.limits().pendingCalls(), settings.limits().pendingBytes() / WATCHING_SHARE);
     }
 
@@ -130,8 +133,12 @@ final class ClientQueries {
             outbox.sendToClient(from.connection(), new ClientMessage.QueryResult(query.id(), Status.QUERY_FAILED, why));
             return;
         }
-        RequestBudget taken = request.countsAsCall() ? requestBudget : watching;
-        if (enter(from, query, taken, true)) {
+        RequestBudget taken = switch (request.budget()) {
+            case CALLS, RESERVE -> requestBudget;
+            case SEPARATE -> separate;
+            case LONG_WAITS -> watching;
+        };
+        if (enter(from, query, taken, request.budget() != GroupService.Budget.LONG_WAITS)) {
             reads.add(
                     query.terms().guarantee(),
                     new ClientServiceRequest(
@@ -301,7 +308,7 @@ final class ClientQueries {
                         continueWatch();
                     },
                     this::endAsCause);
-            isEvaluating = runner.submit(() -> execution.openQuery(at, queryBytes), mayRespond, receiver);
+            isEvaluating = runner.submit(caller(), () -> execution.openQuery(at, queryBytes), mayRespond, receiver);
             hasView = isEvaluating && !waits;
             if (isEvaluating && known != 0) {
                 wait(queryBytes);

@@ -55,6 +55,11 @@ public abstract class ClientRequest implements ReadTask {
     }
 
     @Override
+    public final long caller() {
+        return from.connection();
+    }
+
+    @Override
     public final boolean isDone() {
         return done.get();
     }

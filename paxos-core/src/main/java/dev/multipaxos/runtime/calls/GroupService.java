@@ -17,22 +17,28 @@ import java.util.function.LongFunction;
  */
 public interface GroupService {
 
+    /** What a request counts against while it is pending. */
+    enum Budget {
+        /** The budget of commands and reads. */
+        CALLS,
+        /** The same, but even the application's request may use the reserve. */
+        RESERVE,
+        /** A client's request has a budget that neither calls nor long waits can fill. */
+        SEPARATE,
+        /** A client's request counts as a watch. The application's is limited by its {@code LongWaits}. */
+        LONG_WAITS
+    }
+
     /**
      * A decoded request of the application or of a client.
      *
      * @param action the permission that an authorizer is asked for. The default permissions cover every service
      * @param isRead whether the member must be up to date first, as for a linearizable read
-     * @param countsAsCall whether a client's request uses the budget of commands, and not that of watches
-     * @param usesReserve whether the application's request may exceed a full budget
+     * @param budget what the request counts against
      * @param server serves the request until the given deadline. Any thread may call it, and its future completes on
      *     any thread of the member. The future fails only if the member stops
      */
-    record Request(
-            Action action,
-            boolean isRead,
-            boolean countsAsCall,
-            boolean usesReserve,
-            LongFunction<CompletableFuture<Bytes>> server) {}
+    record Request(Action action, boolean isRead, Budget budget, LongFunction<CompletableFuture<Bytes>> server) {}
 
     ServiceId id();
 

@@ -26,6 +26,7 @@ public final class ReadCall<T> extends Call<T> implements ReadTask {
     private final Freshness freshness;
     private final ReadTerms terms;
     private final BiPredicate<StateMachine.Context, BooleanSupplier> execution;
+    private long caller = APPLICATION;
     private volatile boolean hasView;
 
     /** Creates a read that runs on the apply thread. */
@@ -52,6 +53,7 @@ public final class ReadCall<T> extends Call<T> implements ReadTask {
         this.terms = terms(freshness);
         this.execution = (at, mayRespond) -> {
             hasView = runner.submit(
+                    caller,
                     open,
                     mayRespond,
                     new QueryRunner.Receiver<>(this::isDone, found -> succeedAt(at, found), this::fail));
@@ -61,6 +63,17 @@ public final class ReadCall<T> extends Call<T> implements ReadTask {
 
     private static ReadTerms terms(Freshness freshness) {
         return ReadTerms.of(freshness.consistency().name(), freshness.afterSlot(), freshness.ageNanos());
+    }
+
+    /** Marks a read of the library. Must be invoked before other threads can see this call. */
+    public ReadCall<T> ofLibrary() {
+        caller = LIBRARY;
+        return this;
+    }
+
+    @Override
+    public long caller() {
+        return caller;
     }
 
     @Override

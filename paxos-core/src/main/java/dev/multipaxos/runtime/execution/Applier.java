@@ -14,7 +14,6 @@ import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.util.ApplicationFailure;
 import dev.multipaxos.util.OneLineLog;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
@@ -32,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * loop queues tasks, and passes them to the apply thread once per turn. The apply thread reports its progress by
  * publishing the number of the last executed slot.
  *
- * <p>The event loop limits the size of the queue: the loop stops accepting values from the network while {@link
- * #backlogBytes} is too large.
+ * <p>{@link ApplyTurns} keeps slots and reads from delaying each other. The event loop limits the size of the queue:
+ * the loop stops accepting values from the network while {@link #backlogBytes} is too large.
  */
 public final class Applier implements Job {
     private static final OneLineLog LOG = NodeLog.of(Applier.class);
@@ -41,6 +40,11 @@ public final class Applier implements Job {
     /** A task that the event loop has queued. */
     private interface Task {
         void run(Applier apply);
+
+        /** Makes a read wait for its turn instead of running it, and returns false for any other task. */
+        default boolean setAside(Applier apply) {
+            return false;
+        }
     }
 
     /** A chosen slot. */
@@ -56,10 +60,65 @@ public final class Applier implements Job {
         @Override
         public void run(Applier apply) {
             if (slot <= apply.executed) {
-                apply.runRead(this);
+                apply.runOrDefer(this);
             } else {
                 apply.await(this);
             }
+        }
+
+        @Override
+        public boolean setAside(Applier apply) {
+            if (slot <= apply.executed) {
+                apply.defer(this);
+            } else {
+                apply.await(this);
+            }
+            return true;
+        }
+    }
+
+    /** The first evaluation of a local watch, or its removal. */
+    private record BeginWatch(Watches.WatchedQuery query) implements Task {
+        @Override
+        public void run(Applier apply) {
+            if (query.reevaluate(apply.at())) {
+                apply.snapshots.execution().watches().add(null, query);
+            } else {
+                apply.snapshots.execution().watches().remove(null, query);
+            }
+        }
+
+        @Override
+        public boolean setAside(Applier apply) {
+            apply.turns.defer(query.caller(), () -> run(apply));
+            return true;
+        }
+    }
+
+    /** Runs the tasks for {@link #turns}. */
+    private final class Runner implements ApplyTurns.Runner<Task> {
+        @Override
+        public void run(Task task) {
+            task.run(Applier.this);
+        }
+
+        @Override
+        public boolean setAside(Task task) {
+            return task.setAside(Applier.this);
+        }
+
+        @Override
+        public long onReturned() {
+            // A query or callback may have left the interrupt flag set. The next file I/O would then close the file.
+            InterruptFlag.clear();
+            long nowNanos = nanoTime.getAsLong();
+            stall.onProgress(nowNanos); // Application code that returns does not hang, however many queries wait.
+            return nowNanos;
+        }
+
+        @Override
+        public boolean isStopping() {
+            return stopping;
         }
     }
 
@@ -184,11 +243,6 @@ public final class Applier implements Job {
     /** After this time, results are sent and progress is published at the end of the next slot. */
     private static final long PUBLISH_NANOS = 5_000_000;
 
-    /**
-     * When a task runs, this placeholder replaces it in the list, so that the task's value can be garbage collected.
-     */
-    private static final Task DONE = new Other(() -> {});
-
     private static final int SLOT_OVERHEAD_BYTES = 64;
 
     /** Abandoned reads are purged only when at least this many reads are waiting. */
@@ -222,7 +276,7 @@ public final class Applier implements Job {
     private long checkedSlot = -1; // the last executed slot at the last check that found work; owned by the loop
 
     // The following fields are owned by the apply thread.
-    private @Nullable List<Task> leftOver; // tasks that were taken from the queue, but not run yet
+    private final ApplyTurns<Task> turns = new ApplyTurns<>(new Runner());
     private long installed; // the last slot of the snapshot most recently restored in this run
     private final PriorityQueue<Read> waiting = new PriorityQueue<>(Comparator.comparingLong(Read::slot));
     private int waitingMax = WAITING_MIN;
@@ -284,13 +338,7 @@ public final class Applier implements Job {
 
     /** Runs a watch's query now, and again after each change. A watch that has ended is removed. */
     public void watch(Watches.WatchedQuery watchedQuery) {
-        run(() -> {
-            if (watchedQuery.reevaluate(at())) {
-                snapshots.execution().watches().add(null, watchedQuery);
-            } else {
-                snapshots.execution().watches().remove(null, watchedQuery);
-            }
-        });
+        tasks.add(new BeginWatch(watchedQuery));
     }
 
     /** Runs a task on the apply thread, between two slots. */
@@ -493,7 +541,7 @@ public final class Applier implements Job {
 
     @Override
     public boolean step() {
-        boolean more = tasks.await(0);
+        boolean more = turns.hasBacklog() || tasks.await(0);
         work(Integer.MAX_VALUE);
         return more && !stopping;
     }
@@ -505,10 +553,10 @@ public final class Applier implements Job {
 
     /** {@return whether any task is waiting to run} */
     public boolean hasWork() {
-        return leftOver != null || !tasks.isEmpty();
+        return turns.hasBacklog() || !tasks.isEmpty();
     }
 
-    /** Runs up to {@code most} waiting tasks, in order. */
+    /** Runs one turn of at most {@code most} waiting tasks. */
     public void work(int most) {
         flushedNanos = nanoTime.getAsLong();
         stall.onRunning(flushedNanos);
@@ -520,21 +568,7 @@ public final class Applier implements Job {
     }
 
     private void runTasks(int most) {
-        List<Task> taken = leftOver;
-        if (taken == null) {
-            taken = tasks.poll();
-        } else if (taken.size() < most) {
-            taken = new ArrayList<>(taken);
-            tasks.poll(taken);
-        }
-        int count = Math.min(most, taken.size());
-        leftOver = count == taken.size() ? null : taken.subList(count, taken.size());
-        for (int i = 0; i < count && !stopping; i++) {
-            taken.set(i, DONE).run(this);
-            onReturned();
-            // a query or callback may have left the interrupt flag set; the next file I/O would then close the file
-            Thread.interrupted();
-        }
+        turns.runTurn(tasks.poll(), most, flushedNanos);
         completionSink.flush();
         publish();
         meters.reportFsyncs();
@@ -544,13 +578,8 @@ public final class Applier implements Job {
             mailbox.poke();
         }
         if (hasWatches) { // watches run last, so that they do not delay commands
-            watches.reevaluate(at(), this::onReturned);
+            watches.reevaluate(this::at, turns);
         }
-    }
-
-    /** Application code that returns does not hang, however many queries wait behind it. */
-    private void onReturned() {
-        stall.onProgress(nanoTime.getAsLong());
     }
 
     private void onExecute(long slot, Value value, long queuedNanos) {
@@ -600,16 +629,27 @@ public final class Applier implements Job {
 
     private void runWaiting() {
         while (!waiting.isEmpty() && waiting.peek().slot() <= executed) {
-            runRead(waiting.remove());
-            onReturned();
+            runOrDefer(waiting.remove());
+            turns.lap();
         }
+    }
+
+    private void runOrDefer(Read read) {
+        if (turns.hasRoom()) {
+            runRead(read);
+        } else {
+            defer(read);
+        }
+    }
+
+    private void defer(Read read) {
+        turns.defer(read.read().caller(), () -> runRead(read));
     }
 
     private void runRead(Read read) {
         if (!read.read().run(at(), read.mayRespond())) {
             mailbox.add(new ReadDiscarded(read.read()));
         }
-        InterruptFlag.clear();
     }
 
     private StateMachine.Context at() {

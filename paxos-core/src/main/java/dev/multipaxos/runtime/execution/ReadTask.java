@@ -5,7 +5,7 @@ import dev.multipaxos.wire.client.ReadTerms;
 import java.util.function.BooleanSupplier;
 
 /** A pending read. It gets a read index from the leader, and runs on the apply thread once that slot is executed. */
-public interface ReadTask {
+public interface ReadTask extends CallerQuery {
 
     /** {@return the deadline, on the clock of {@link System#nanoTime}} */
     long deadlineNanos();

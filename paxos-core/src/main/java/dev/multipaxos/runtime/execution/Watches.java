@@ -1,7 +1,6 @@
 package dev.multipaxos.runtime.execution;
 
 import dev.multipaxos.StateMachine;
-import dev.multipaxos.runtime.loop.InterruptFlag;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -9,6 +8,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class Watches {
 
     /** A watched query. */
-    public interface WatchedQuery {
+    public interface WatchedQuery extends CallerQuery {
         /**
          * Runs the query after a change, to check whether its result has changed.
          *
@@ -32,6 +32,7 @@ public final class Watches {
     private final Map<@Nullable String, Set<WatchedQuery>> byTopic = new HashMap<>();
 
     private final Set<@Nullable String> changed = new HashSet<>(); // the topics that have changed
+    private final Set<WatchedQuery> deferred = new HashSet<>(); // the queries that wait for their turn
     private boolean allChanged;
 
     /** {@return whether no query is registered} */
@@ -67,12 +68,12 @@ public final class Watches {
     }
 
     /**
-     * Runs the queries whose results may have changed since the last call. Each query runs once, however many commands
-     * were executed.
+     * Runs or defers the queries whose results may have changed since the last call. Each query runs once, however many
+     * commands are executed before its turn.
      *
-     * @param afterEach runs whenever a query has returned
+     * @param at supplies the last executed slot
      */
-    void reevaluate(StateMachine.Context at, Runnable afterEach) {
+    void reevaluate(Supplier<StateMachine.Context> at, ApplyTurns<?> turns) {
         if (!allChanged && changed.isEmpty()) {
             return;
         }
@@ -83,12 +84,22 @@ public final class Watches {
         for (String topic : topics) {
             List<WatchedQuery> queries = new ArrayList<>(byTopic.getOrDefault(topic, Set.of()));
             for (WatchedQuery query : queries) {
-                if (!query.reevaluate(at)) {
-                    remove(topic, query);
+                if (turns.hasRoom()) {
+                    reevaluate(topic, query, at.get());
+                    turns.lap();
+                } else if (deferred.add(query)) {
+                    turns.defer(query.caller(), () -> {
+                        deferred.remove(query);
+                        reevaluate(topic, query, at.get());
+                    });
                 }
-                InterruptFlag.clear();
-                afterEach.run();
             }
+        }
+    }
+
+    private void reevaluate(@Nullable String topic, WatchedQuery query, StateMachine.Context at) {
+        if (!query.reevaluate(at)) {
+            remove(topic, query);
         }
     }
 }

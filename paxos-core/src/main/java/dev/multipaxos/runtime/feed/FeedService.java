@@ -78,8 +78,7 @@ public final class FeedService implements GroupService {
         return new Request(
                 Action.OPERATE,
                 true,
-                true,
-                usesReserve(request),
+                budgetOf(request),
                 deadlineNanos -> serve(request, deadlineNanos).thenApply(FeedResponse::encode));
     }
 
@@ -103,17 +102,20 @@ public final class FeedService implements GroupService {
         open.failAll(stopReason);
     }
 
-    /** The commands that wait for a new cursor may fill the budget. */
-    private static boolean usesReserve(FeedRequest request) {
+    private static Budget budgetOf(FeedRequest request) {
         MetadataUpdate update = request.update();
-        return update != null && update.kind() == MetadataUpdate.Kind.OPEN_CURSOR;
+        if (update != null) { // The commands that wait for a new cursor may fill the budget.
+            return update.kind() == MetadataUpdate.Kind.OPEN_CURSOR ? Budget.RESERVE : Budget.CALLS;
+        }
+        return request.isLongWait() ? Budget.LONG_WAITS : Budget.CALLS;
     }
 
     private CompletableFuture<FeedResponse> serve(FeedRequest request, long deadlineNanos) {
-        if (!parts.requestBudget().enter(1, 0, usesReserve(request))) {
+        RequestBudget budget = request.isLongWait() ? new RequestBudget(1, 0) : parts.requestBudget();
+        if (!budget.enter(1, 0, budgetOf(request) == Budget.RESERVE)) {
             return CompletableFuture.completedFuture(unavailable("too many calls are pending (Limits.pendingCalls)"));
         }
-        FeedCall call = new FeedCall(request, deadlineNanos);
+        FeedCall call = new FeedCall(budget, request, deadlineNanos);
         if (!parts.mailbox().add(call)) {
             call.refuse(new StopReason(log.replica().self(), null).exception(false));
         }
@@ -192,9 +194,14 @@ public final class FeedService implements GroupService {
         private Deadlines.@Nullable Timer timer; // ends the current stage
         private long id;
 
-        FeedCall(FeedRequest request, long deadlineNanos) {
-            super(parts.requestBudget(), 0, deadlineNanos);
+        FeedCall(RequestBudget budget, FeedRequest request, long deadlineNanos) {
+            super(budget, 0, deadlineNanos);
             this.request = request;
+        }
+
+        @Override
+        public long caller() {
+            return LIBRARY;
         }
 
         @Override

@@ -222,13 +222,8 @@ public final class GroupRuntime<C, R> {
             Freshness freshness, Function<StateMachine.Context, T> query, Duration deadline) {
         Objects.requireNonNull(freshness, "freshness");
         Objects.requireNonNull(query, "query");
-        return read(freshness, query, deadline, PriorityCalls.isActive());
-    }
-
-    private <T> CompletableFuture<T> read(
-            Freshness freshness, Function<StateMachine.Context, T> query, Duration deadline, boolean usesReserve) {
         long deadlineNanos = deadline(deadline);
-        if (!requestBudget.enter(1, 0, usesReserve)) {
+        if (!requestBudget.enter(1, 0, PriorityCalls.isActive())) {
             return refused(overloaded());
         }
         ReadCall<T> call = new ReadCall<>(requestBudget, freshness, query, deadlineNanos);
@@ -262,11 +257,23 @@ public final class GroupRuntime<C, R> {
         } catch (WireException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
-        CompletableFuture<?> current = request.isRead()
-                ? read(Freshness.of(Consistency.LINEARIZABLE), at -> true, deadline, request.usesReserve())
-                : CompletableFuture.completedFuture(true);
+        CompletableFuture<?> current =
+                request.isRead() ? awaitCurrent(request.budget(), deadlineNanos) : CompletableFuture.completedFuture(0);
         return current.thenCompose(ready -> request.server().apply(deadlineNanos))
                 .whenCompleteAsync((response, failure) -> {}, callbacks::execute);
+    }
+
+    /** Makes the linearizable read that precedes a service's request. */
+    private CompletableFuture<Long> awaitCurrent(GroupService.Budget kind, long deadlineNanos) {
+        RequestBudget budget = kind == GroupService.Budget.LONG_WAITS ? new RequestBudget(1, 0) : requestBudget;
+        return budget.enter(1, 0, kind == GroupService.Budget.RESERVE)
+                ? submit(barrier(budget, deadlineNanos))
+                : refused(overloaded());
+    }
+
+    private static ReadCall<Long> barrier(RequestBudget budget, long deadlineNanos) {
+        return new ReadCall<>(budget, Freshness.of(Consistency.LINEARIZABLE), StateMachine.Context::slot, deadlineNanos)
+                .ofLibrary();
     }
 
     /** Implements {@link dev.multipaxos.service.ServiceLink#callLeader}. */
@@ -296,13 +303,7 @@ public final class GroupRuntime<C, R> {
      * so it is not rejected under load.
      */
     public CompletableFuture<Long> readBarrier() {
-        RequestBudget own = new RequestBudget(1, 0);
-        own.enter(1, 0);
-        return enqueue(new ReadCall<>(
-                own,
-                Freshness.of(Consistency.LINEARIZABLE),
-                StateMachine.Context::slot,
-                deadline(Duration.ofMinutes(1))));
+        return enqueue(barrier(RequestBudget.ofOneCall(), deadline(Duration.ofMinutes(1))));
     }
 
     /** {@return the problems of the application's background work in this process; null for a hosted group} */
@@ -443,9 +444,7 @@ public final class GroupRuntime<C, R> {
         long id = request.id() == 0 ? any | 1 : request.id();
         long deadlineNanos = deadline(request.deadline());
         if (!requestBudget.enterReserved(0)) {
-            RequestBudget one = new RequestBudget(1, 0);
-            one.enter(1, 0);
-            ChangeCall refused = new ChangeCall(one, request, id, deadlineNanos);
+            ChangeCall refused = new ChangeCall(RequestBudget.ofOneCall(), request, id, deadlineNanos);
             refused.measureBy(meters);
             refused.refuse(overloaded());
             return refused;

@@ -76,6 +76,13 @@ public sealed class RequestBudget permits GroupBudget {
         this.bytesMax = bytesMax;
     }
 
+    /** {@return a budget that holds one call, for a call that is limited elsewhere or must not be refused} */
+    public static RequestBudget ofOneCall() {
+        RequestBudget own = new RequestBudget(1, 0);
+        own.enter(1, 0);
+        return own;
+    }
+
     /** Acquires capacity for calls. Returns false, and acquires nothing, if there is not enough capacity. */
     public final boolean enter(int calls, long size) {
         boolean hasEntered = acquire(calls, size, false, null);

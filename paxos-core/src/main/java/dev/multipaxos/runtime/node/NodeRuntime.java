@@ -353,9 +353,7 @@ public final class NodeRuntime<C, R> {
         if (!leads || group.network().connected().isEmpty()) {
             return;
         }
-        RequestBudget own =
-                new RequestBudget(1, 0); // a separate budget, so that pending calls cannot block the transfer
-        own.enter(1, 0);
+        RequestBudget own = RequestBudget.ofOneCall(); // Pending calls must not block the transfer.
         long timeoutNanos = Math.min(
                         TRANSFER_TIMEOUT_NANOS,
                         2 * settings.timing().electionTimeout().toNanos())

@@ -1,8 +1,8 @@
 package dev.multipaxos.runtime.store;
 
 import dev.multipaxos.StoreFailedException;
+import dev.multipaxos.runtime.loop.CallerQueue;
 import dev.multipaxos.runtime.loop.InterruptFlag;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the queries of one replica on views, and limits how many queries run at once. Thread-safe. */
+/** Runs the queries of one replica on views. A limited number run at once, and callers take turns. Thread-safe. */
 public final class QueryRunner {
 
     /**
@@ -42,7 +42,7 @@ public final class QueryRunner {
     private final Executor threads;
     private final StoreLifecycle lifecycle;
     private final Consumer<StoreFailedException> stopMember;
-    private final ArrayDeque<Pending<?>> waiting = new ArrayDeque<>(1); // guarded by this, like the next two fields
+    private final CallerQueue<Pending<?>> waiting = new CallerQueue<>(); // guarded by this, like the next two fields
     private int running;
     private int purgeAt = PURGE_MIN;
 
@@ -61,12 +61,14 @@ public final class QueryRunner {
     /**
      * Opens a view and queues its query. Apply thread only.
      *
+     * @param caller identifies the caller
      * @param mayRespond returns whether the leader's lease, if the read relies on one, is still held. It is called
      *     right after the view is opened. The view never changes, so it does no harm if the lease expires while the
      *     query runs
      * @return false if the read must be retried
      */
-    public <T> boolean submit(Supplier<ViewQuery<T>> open, BooleanSupplier mayRespond, Receiver<T> receiver) {
+    public <T> boolean submit(
+            long caller, Supplier<ViewQuery<T>> open, BooleanSupplier mayRespond, Receiver<T> receiver) {
         ViewQuery<T> query;
         try {
             query = open.get();
@@ -79,7 +81,7 @@ public final class QueryRunner {
             return false;
         }
         takeExpired().forEach(this::release);
-        if (add(new Pending<>(query, receiver))) {
+        if (add(caller, new Pending<>(query, receiver))) {
             threads.execute(this::work);
         }
         return true;
@@ -101,8 +103,8 @@ public final class QueryRunner {
     }
 
     /** {@return whether the caller must start another worker} */
-    private synchronized boolean add(Pending<?> pending) {
-        waiting.add(pending);
+    private synchronized boolean add(long caller, Pending<?> pending) {
+        waiting.add(caller, pending);
         if (running == runningMax) {
             return false;
         }
@@ -110,20 +112,28 @@ public final class QueryRunner {
         return true;
     }
 
-    private synchronized @Nullable Pending<?> nextOrEnd() {
-        Pending<?> next = waiting.poll();
-        if (next == null) {
-            running--;
-            purgeAt = PURGE_MIN;
+    private synchronized CallerQueue.@Nullable Next<Pending<?>> nextOrEnd() {
+        if (!waiting.isEmpty()) {
+            return waiting.remove();
         }
-        return next;
+        running--;
+        purgeAt = PURGE_MIN;
+        return null;
+    }
+
+    private synchronized void charge(long caller, long nanos) {
+        waiting.charge(caller, nanos);
     }
 
     private void work() {
         long startNanos = System.nanoTime();
-        for (Pending<?> next = nextOrEnd(); next != null; next = nextOrEnd()) {
-            run(next);
-            if (System.nanoTime() - startNanos > SHARE_NANOS) {
+        long nowNanos = startNanos;
+        for (var next = nextOrEnd(); next != null; next = nextOrEnd()) {
+            long beforeNanos = nowNanos;
+            run(next.read());
+            nowNanos = System.nanoTime();
+            charge(next.caller(), nowNanos - beforeNanos);
+            if (nowNanos - startNanos > SHARE_NANOS) {
                 threads.execute(this::work);
                 return;
             }

@@ -27,6 +27,11 @@ public record FeedRequest(@Nullable MetadataUpdate update, long slot, int index,
     private static final Parser<MetadataProto.FeedRequest> PARSER =
             HeaderFields.parser(MetadataProto.FeedRequest.parser());
 
+    /** {@return whether this is a read that may wait at the end of the log} */
+    public boolean isLongWait() {
+        return update == null && waitMillis > 0;
+    }
+
     public Bytes encode() {
         MetadataProto.FeedRequest.Builder proto = MetadataProto.FeedRequest.newBuilder()
                 .setSlot(slot)

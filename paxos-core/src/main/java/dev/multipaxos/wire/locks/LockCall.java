@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param request the command or query
  * @param waitMillis for {@link LockRequest.Kind#HOLDER}, how long to delay the reply while the holder's token equals
- *     the request's number
+ *     the request's number. Other queries are not delayed, but count as part of a long wait if this is positive
  */
 public record LockCall(LockRequest request, int waitMillis) {
     private static final Parser<LocksProto.LockCall> PARSER = HeaderFields.parser(LocksProto.LockCall.parser());
@@ -38,6 +38,11 @@ public record LockCall(LockRequest request, int waitMillis) {
     /** {@return whether the call changes the locks} */
     public boolean isCommand() {
         return request.isCommand();
+    }
+
+    /** {@return whether this is a query that waits, or that checks on a holder for a caller that waits} */
+    public boolean belongsToWait() {
+        return waitMillis > 0 && !isCommand();
     }
 
     public Bytes encode() {

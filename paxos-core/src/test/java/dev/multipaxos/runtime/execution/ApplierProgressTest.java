@@ -4,24 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.Freshness;
-import dev.multipaxos.NodeMeter;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.HeapSnapshots;
 import dev.multipaxos.runtime.calls.ReadCall;
-import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.RequestBudget;
-import dev.multipaxos.runtime.loop.TimeSource;
-import dev.multipaxos.runtime.monitoring.Meters;
 import dev.multipaxos.runtime.session.SessionRules;
 import dev.multipaxos.runtime.session.Sessions;
 import dev.multipaxos.spi.SnapshotStore;
-import dev.multipaxos.wire.Command;
-import dev.multipaxos.wire.CommandReader;
-import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.FeatureLevels;
-import dev.multipaxos.wire.client.ClientMessage.Status;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,80 +22,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which components are notified of an executed slot, and when. */
-class ApplierProgressTest {
+class ApplierProgressTest extends ApplierFixture {
     private static final long SECOND = 1_000_000_000;
-
-    /** Records the notifications that it receives. */
-    private final class RecordingSink implements CompletionSink, NodeMeter {
-        @Override
-        public void executes(long slot) {
-            events.add("executes " + slot);
-        }
-
-        @Override
-        public void ended(CommandReader command, Status status, Bytes answer) {
-            events.add("ended");
-        }
-
-        @Override
-        public void skipped() {
-            events.add("skipped");
-        }
-
-        @Override
-        public void flush() {
-            events.add("flush");
-        }
-
-        @Override
-        public long respondedUpTo() {
-            return 0;
-        }
-
-        @Override
-        public void slotExecuted(long slot, int commands, int bytes, long nanos) {
-            events.add("measured " + slot);
-        }
-
-        @Override
-        public void journalForced(long nanos) {
-            events.add("forced");
-        }
-    }
-
-    private final List<String> events = new ArrayList<>();
-    private final HeapSnapshots store = new HeapSnapshots();
-    private final Mailbox<ExecutionEvents> mailbox = new Mailbox<>(100);
-    private final Meters meters = new Meters(1, TimeSource.SYSTEM);
-    private final Execution<Void, Void> witness = new Execution<>(
-            new WitnessStateMachine(),
-            WitnessStateMachine.CODEC,
-            WitnessStateMachine.CODEC,
-            new Sessions(SessionRules.STANDARD));
-    private long nowNanos = 1;
-    private final Applier apply = new Applier(
-            witness,
-            new SnapshotRestorer(store, HeapSnapshots.FOUNDING, witness),
-            0,
-            new RecordingSink(),
-            mailbox,
-            meters,
-            () -> nowNanos,
-            new ApplyStall());
-
-    private void execute(long from, long to) {
-        for (long slot = from; slot <= to; slot++) {
-            apply.execute(
-                    slot,
-                    new Value.Batch(
-                            1_000, Commands.encode(List.of(new Command(Command.Kind.OPEN, -slot, 0, 0, Bytes.EMPTY)))));
-        }
-    }
-
-    private void work() {
-        apply.flush();
-        apply.work(Integer.MAX_VALUE);
-    }
 
     /** {@return the slot at which a read actually runs when the read waits for the given slot} */
     private CompletableFuture<Long> read(long slot) {
@@ -161,7 +80,7 @@ class ApplierProgressTest {
             execute(3, 3);
             stalls.addAll(List.of(stall.runningNanos(nowNanos), stall.waitingNanos(nowNanos)));
         });
-        work();
+        runTurn();
         assertThat(stalls).containsExactly(100L, 0L, 120L, 20L);
 
         nowNanos += 10; // The slots now wait for a thread.
@@ -206,6 +125,7 @@ class ApplierProgressTest {
         for (int i = 0; i < 10; i++) {
             apply.watch(at -> takeSecond(stalls));
         }
+        work();
         apply.run(() -> witness.watches().changed(null));
 
         work();

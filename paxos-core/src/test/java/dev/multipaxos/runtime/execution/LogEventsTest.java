@@ -120,13 +120,13 @@ class LogEventsTest {
         List<String> looked = new ArrayList<>();
         execution.watches().add("some topic", at -> looked.add(at.toString()));
         execute(40);
-        execution.watches().reevaluate(execution.at(slot), () -> {});
+        Turns.reevaluate(execution.watches(), execution.at(slot));
         assertThat(looked).isEmpty();
         execute(50);
-        execution.watches().reevaluate(execution.at(slot), () -> {});
+        Turns.reevaluate(execution.watches(), execution.at(slot));
         assertThat(looked).hasSize(1);
         execute(60, command(Kind.CLOSE, 2));
-        execution.watches().reevaluate(execution.at(slot), () -> {});
+        Turns.reevaluate(execution.watches(), execution.at(slot));
         assertThat(looked).hasSize(2);
     }
 

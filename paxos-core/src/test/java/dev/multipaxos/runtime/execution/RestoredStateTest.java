@@ -197,7 +197,7 @@ class RestoredStateTest {
         List<Long> looked = new ArrayList<>();
         execution.watches().add("a topic", at -> looked.add(at.slot()));
         restorer.restore(snapshot(0));
-        execution.watches().reevaluate(execution.at(SLOT), () -> {});
+        Turns.reevaluate(execution.watches(), execution.at(SLOT));
         assertThat(looked).containsExactly(SLOT);
     }
 

@@ -30,19 +30,19 @@ class WatchesTest {
         watches.add("a", watchedQuery("about a", true));
         watches.add("b", watchedQuery("about b", true));
         watches.add(null, watchedQuery("about all", true));
-        watches.reevaluate(AT, () -> {});
+        Turns.reevaluate(watches, AT);
         assertThat(asked).as("nothing has changed").isEmpty();
 
         watches.changed("a");
         watches.changed("a");
-        watches.reevaluate(AT, () -> {});
-        watches.reevaluate(AT, () -> {});
+        Turns.reevaluate(watches, AT);
+        Turns.reevaluate(watches, AT);
         assertThat(asked).containsExactlyInAnyOrder("about a", "about all");
 
         asked.clear();
         watches.changed("c");
         watches.changed(null);
-        watches.reevaluate(AT, () -> {});
+        Turns.reevaluate(watches, AT);
         assertThat(asked).containsExactlyInAnyOrder("about a", "about b", "about all");
     }
 
@@ -54,7 +54,7 @@ class WatchesTest {
         watches.remove("b", forgotten);
         watches.remove("b", forgotten);
         watches.changed(null);
-        watches.reevaluate(AT, () -> {});
+        Turns.reevaluate(watches, AT);
         assertThat(asked).containsExactly("answered");
         assertThat(watches.isEmpty()).isTrue();
     }

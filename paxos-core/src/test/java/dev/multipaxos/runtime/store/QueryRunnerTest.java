@@ -19,9 +19,14 @@ class QueryRunnerTest {
     private boolean holdsLease = true;
 
     private CompletableFuture<String> submit(Supplier<String> query) {
+        return submit(1, query);
+    }
+
+    private CompletableFuture<String> submit(long caller, Supplier<String> query) {
         CompletableFuture<String> result = new CompletableFuture<>();
         openViews++;
         assertThat(runner.submit(
+                        caller,
                         () -> new ViewQuery<>(() -> openViews--, query),
                         () -> holdsLease,
                         new QueryRunner.Receiver<>(result::isDone, result::complete, result::completeExceptionally)))
@@ -55,6 +60,17 @@ class QueryRunnerTest {
         }
         assertThat(workers).hasSize(2);
         assertThat(openViews).isLessThan(300);
+    }
+
+    @Test
+    void a_query_does_not_wait_for_the_backlog_of_another_caller() {
+        List<String> order = new ArrayList<>();
+        for (int i = 0; i < 100; i++) {
+            CompletableFuture<Void> unused = submit(1, () -> "report").thenAccept(order::add);
+        }
+        CompletableFuture<Void> unused = submit(2, () -> "lookup").thenAccept(order::add);
+        work();
+        assertThat(order).hasSize(101).startsWith("report", "lookup");
     }
 
     @Test

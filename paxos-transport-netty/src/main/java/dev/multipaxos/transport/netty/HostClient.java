@@ -225,7 +225,8 @@ public final class HostClient implements AutoCloseable {
 
         /**
          * Limits the pending calls, counted across all groups. The default is 4,096 calls and 16 MiB. A call that
-         * exceeds a limit fails immediately.
+         * exceeds a limit fails immediately. The same limits apply separately to the watches, observed locks and
+         * waiting reads of the change feed.
          *
          * @param calls the maximum number of pending calls
          * @param bytes the maximum total size of their encoded commands and queries

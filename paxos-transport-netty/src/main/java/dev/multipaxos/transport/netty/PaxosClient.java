@@ -246,7 +246,8 @@ public final class PaxosClient<C, R extends @Nullable Object> implements RemoteG
 
         /**
          * Limits the pending calls. The default is 4,096 calls and 16 MiB. A call that exceeds a limit fails
-         * immediately.
+         * immediately. The same limits apply separately to the watches, observed locks and waiting reads of the change
+         * feed.
          *
          * @param calls the maximum number of pending calls
          * @param bytes the maximum total size of their encoded commands and queries

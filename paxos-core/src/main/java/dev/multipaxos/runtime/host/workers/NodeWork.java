@@ -8,10 +8,8 @@ import dev.multipaxos.spi.StorageException;
 /** Schedules a node's jobs on the host's shared threads whenever the jobs have work. */
 public final class NodeWork {
 
-    /** The time slice of one state machine. When the slice is used up, the thread moves on to the next group. */
+    /** A state machine begins no further turn after this time, and the thread moves on to the next group. */
     private static final long SHARE_NANOS = 1_000_000;
-
-    private static final int TASKS_AT_ONCE = 16;
 
     private final TimeSource time;
     private final PooledGroup pooledGroup;
@@ -82,7 +80,7 @@ public final class NodeWork {
         long startNanos = time.nanoTime();
         try {
             while (!stopped && node.apply().hasWork()) {
-                node.apply().work(TASKS_AT_ONCE);
+                node.apply().work(Integer.MAX_VALUE);
                 if (time.nanoTime() - startNanos >= SHARE_NANOS) {
                     apply.scheduleNow();
                     break;

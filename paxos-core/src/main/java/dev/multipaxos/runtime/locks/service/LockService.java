@@ -78,8 +78,7 @@ public final class LockService implements GroupService {
         return new Request(
                 isCommand ? Action.PROPOSE : Action.READ,
                 !isCommand,
-                false,
-                false,
+                call != null && call.belongsToWait() ? Budget.LONG_WAITS : Budget.SEPARATE,
                 deadlineNanos -> call == null // The request is from a later version.
                         ? CompletableFuture.completedFuture(LockResponse.NOT_ENABLED.encode())
                         : serve(call, deadlineNanos).thenApply(LockResponse::encode));
@@ -99,7 +98,7 @@ public final class LockService implements GroupService {
         } else if (request.kind() == Kind.HOLDER && call.waitMillis() > 0) {
             long now = parts.time().nanoTime();
             long endNanos = now + Math.min(call.waitMillis() * 1_000_000L, (deadlineNanos - now) / 2);
-            return parts.requestBudget().enter(1, 0) ? start(new HolderPoll(request, endNanos)) : overloaded();
+            return start(new HolderPoll(request, endNanos));
         }
         return replied(parts.locks().query(request));
     }
@@ -200,7 +199,7 @@ public final class LockService implements GroupService {
         private long id;
 
         HolderPoll(LockRequest request, long endNanos) {
-            super(parts.requestBudget(), 0, endNanos);
+            super(RequestBudget.ofOneCall(), 0, endNanos);
             this.request = request;
         }
 

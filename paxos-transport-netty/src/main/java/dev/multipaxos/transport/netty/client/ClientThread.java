@@ -40,6 +40,7 @@ public final class ClientThread {
     private final Resolver resolver;
     private final ClientRequestBudget budget;
     private final ClientRequestBudget priorityBudget = new ClientRequestBudget(PRIORITY_CALLS_MAX, PRIORITY_BYTES_MAX);
+    private final ClientRequestBudget waitBudget = new ClientRequestBudget(Integer.MAX_VALUE, Long.MAX_VALUE);
     private final Callbacks callbacks;
     private final CallRouter router;
     private final Queue<PendingCall<?>> submitted = new ConcurrentLinkedQueue<>();
@@ -62,6 +63,7 @@ public final class ClientThread {
         this.loops = loops;
         resolver = new Resolver("paxos-client-resolver", settings.isLoopbackOnly());
         budget = new ClientRequestBudget(settings.callsMax(), settings.bytesMax());
+        work.longWaits().limit(settings.callsMax(), settings.bytesMax(), settings.builder() + ".inFlight");
         callbacks = new Callbacks(loops.next(), Callbacks.WATCHDOG, () -> endInPlaceOfLoop(false));
         router = new CallRouter(new Connector(settings, loops, callbacks.loop(), resolver), callbacks, cluster);
         TlsContext tlsContext = settings.tlsContext();
@@ -122,6 +124,15 @@ public final class ClientThread {
         }
         reserve(bytes);
         return budget;
+    }
+
+    /** Like {@link #reserve(int)}, for a request of a long wait. {@code LongWaits} has already limited those. */
+    ClientRequestBudget reserveForWait(int bytes) {
+        if (closed) {
+            throw PendingCall.closedException(false);
+        }
+        waitBudget.enter(bytes);
+        return waitBudget;
     }
 
     /** Throws a {@link PaxosException} if subscriptions and elections cannot continue on this client. */

@@ -43,7 +43,7 @@ public final class ClientWatch<R> implements Watch {
 
     /**
      * Creates a watch. The function {@code make} creates the call for each query, and throws a {@link PaxosException}
-     * if the client is closed or overloaded.
+     * if the client is closed.
      */
     public ClientWatch(
             Function<ClientCall.Request, ClientCall<R>> make,
@@ -64,9 +64,6 @@ public final class ClientWatch<R> implements Watch {
         ClientCall<R> next;
         try {
             next = make.apply(ClientCall.Request.read(freshness, true, known));
-        } catch (PaxosException.Overloaded full) {
-            retry(full);
-            return;
         } catch (PaxosException closed) {
             fail(closed);
             return;

@@ -10,7 +10,13 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.sender.PriorityCalls;
 import dev.multipaxos.service.CallOptions;
 import dev.multipaxos.transport.netty.client.connect.ClientSettings;
+import dev.multipaxos.util.OneLineLog;
+import dev.multipaxos.wire.ServiceId;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.client.FeedRequest;
+import dev.multipaxos.wire.locks.LockCall;
 import dev.multipaxos.work.CommandHold;
+import dev.multipaxos.work.LongWaits;
 import dev.multipaxos.work.ScopedCarrier;
 import dev.multipaxos.work.WorkScope;
 import java.time.Duration;
@@ -26,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record RemoteCalls<C, R>(ClientThread thread, String group, Codec<C> commands, Codec<R> results)
         implements CallOptions.Client<C, R> {
+    private static final OneLineLog LOG = OneLineLog.of(ClientWatch.class);
 
     public CompletableFuture<R> propose(C command, @Nullable Bookmark seen, Duration deadline) {
         return call(ClientCall.Request.command(seen), command, deadline, ofThread());
@@ -56,6 +63,15 @@ public record RemoteCalls<C, R>(ClientThread thread, String group, Codec<C> comm
                 thread::submit,
                 listener,
                 thread.callbacks());
+        LongWaits waits = thread.work().longWaits();
+        try {
+            waits.enter(payload.length());
+        } catch (PaxosException.Overloaded full) {
+            LOG.warn("a watch was refused: {}", full.getMessage());
+            watch.fail(full);
+            return watch;
+        }
+        CompletableFuture<Void> unused = watch.ended().whenComplete((_, _) -> waits.leave(payload.length()));
         thread.register(watch);
         watch.sendQuery();
         return watch;
@@ -95,14 +111,33 @@ public record RemoteCalls<C, R>(ClientThread thread, String group, Codec<C> comm
     }
 
     private ClientCall<R> admit(ClientCall.Request request, Bytes payload, Duration deadline, CallOptions options) {
-        // The commands that wait for a new cursor may fill the budget.
-        boolean usesReserve =
-                options.isPriority() || (request.isFeed() && thread.work().holdOf(group) != null);
-        ClientRequestBudget budget = thread.reserve(payload.length(), usesReserve);
+        ClientRequestBudget budget = reserve(request, payload, options);
         ClientCall<R> call = new ClientCall<>(
                 group, request, payload, thread.deadlineNanos(deadline), results, budget, thread.callbacks());
         call.options = options;
         return call;
+    }
+
+    private ClientRequestBudget reserve(ClientCall.Request request, Bytes payload, CallOptions options) {
+        if (request.known() != 0 || (request.isFeed() && belongsToWait(payload))) {
+            return thread.reserveForWait(payload.length());
+        }
+        // The commands that wait for a new cursor may fill the budget.
+        boolean usesReserve =
+                options.isPriority() || (request.isFeed() && thread.work().holdOf(group) != null);
+        return thread.reserve(payload.length(), usesReserve);
+    }
+
+    private static boolean belongsToWait(Bytes request) {
+        if (ServiceId.ofFeedField(request).equals(ServiceId.LOCKS)) {
+            LockCall call = LockCall.of(request);
+            return call != null && call.belongsToWait();
+        }
+        try {
+            return FeedRequest.decode(request).isLongWait();
+        } catch (WireException e) {
+            return false; // The member refuses it, with the reason.
+        }
     }
 
     private Bytes encode(C command) {

@@ -66,7 +66,7 @@ class GroupServicesTest {
         @Override
         public Request decode(Bytes request) {
             return new Request(
-                    Action.READ, true, true, false, deadlineNanos -> CompletableFuture.completedFuture(request));
+                    Action.READ, true, Budget.CALLS, deadlineNanos -> CompletableFuture.completedFuture(request));
         }
 
         @Override
