@@ -10,8 +10,8 @@ import java.util.List;
  * mistake of an application takes a member out of service.
  */
 final class WorkDiagnosis {
-    static final String CURSOR_ADVICE = "Start the consumer, or make it faster. Delete a cursor only if its consumer"
-            + " is no longer needed, or will be reloaded from the current state";
+    static final String CURSOR_ADVICE = "If the cursor can still be read, start its consumer or make it faster. Delete"
+            + " a cursor only if its consumer is no longer needed, or will be reloaded from the current state";
 
     private WorkDiagnosis() {}
 

@@ -1,5 +1,6 @@
 package dev.multipaxos.work;
 
+import dev.multipaxos.core.RestoreGap;
 import dev.multipaxos.CursorStatus;
 import dev.multipaxos.wire.PeerText;
 import java.util.Comparator;
@@ -24,7 +25,16 @@ public final class CursorLimits {
         return cursor.isOverLimit() || share(cursor) >= WARNING_SHARE;
     }
 
+    /** {@return whether a cursor is over its limit, and at least as far behind as a restore leaves it} */
+    public static boolean isLost(boolean isOverLimit, long lagSlots) {
+        return isOverLimit && lagSlots >= RestoreGap.MIN;
+    }
+
     public static String describe(CursorStatus cursor) {
+        if (isLost(cursor.isOverLimit(), cursor.lagSlots())) {
+            return "cursor " + PeerText.quoted(cursor.name()) + " is older than the log, as after a restore from a"
+                    + " backup, so it must be deleted and its consumer initialized again";
+        }
         return "cursor " + PeerText.quoted(cursor.name()) + " is " + cursor.lagSlots() + " slots behind, and "
                 + (cursor.isOverLimit()
                         ? "the log is no longer kept for it, because it is over"

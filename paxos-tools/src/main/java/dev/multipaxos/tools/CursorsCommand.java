@@ -1,5 +1,6 @@
 package dev.multipaxos.tools;
 
+import dev.multipaxos.work.CursorLimits;
 import dev.multipaxos.ChangeFeed;
 import dev.multipaxos.CursorStatus;
 import dev.multipaxos.bytes.Bytes;
@@ -99,9 +100,16 @@ final class CursorsCommand implements Callable<Integer> {
                     row.lagSlots(),
                     row.lagBytes() == null ? "" : size(row.lagBytes()),
                     size(cursor.retainedBytesMax()),
-                    cursor.isOverLimit() ? "over its limit" : "within its limit");
+                    stateOf(row));
         }
         (rows.isEmpty() ? List.of("there are no cursors") : table.lines()).forEach(output::line);
+    }
+
+    private static String stateOf(Row row) {
+        if (CursorLimits.isLost(row.cursor().isOverLimit(), row.lagSlots())) {
+            return "older than the log, as after a restore";
+        }
+        return row.cursor().isOverLimit() ? "over its limit" : "within its limit";
     }
 
     private static String size(long bytes) {

@@ -18,6 +18,7 @@ public final class FencedLock implements AutoCloseable {
     private final ClaimHandle claim;
     private final long token;
     private final CompletableFuture<String> lost = new CompletableFuture<>();
+    private volatile boolean isResigning;
     private final Object monitor = new Object(); // Guards the following fields.
     private long confirmedNanos; // When the last confirmed renewal was sent.
     private boolean isRenewing;
@@ -56,8 +57,18 @@ public final class FencedLock implements AutoCloseable {
     /**
      * {@return whether the lock is still held} The result becomes false before another caller can acquire the lock, and
      * then stays false. Each call reads the monotonic clock, so the result is correct even right after a process pause.
+     * The task of an election also gets false once the election is closed.
      */
     public boolean isHeld() {
+        return isValid() && !isResigning;
+    }
+
+    /** Makes {@link #isHeld} false. The lock is still renewed until it is released. */
+    void resign() {
+        isResigning = true;
+    }
+
+    private boolean isValid() {
         synchronized (monitor) {
             if (!hasEnded && leftNanos() <= 0) {
                 lose("the cluster confirmed no renewal for three quarters of the sessionTimeout of "
@@ -105,7 +116,7 @@ public final class FencedLock implements AutoCloseable {
 
     private void tick() {
         synchronized (monitor) {
-            if (!isHeld()) {
+            if (!isValid()) {
                 return;
             }
             scheduleTick();
@@ -122,7 +133,7 @@ public final class FencedLock implements AutoCloseable {
                     lastFailure = "; the last attempt failed with " + Completions.unwrap(failure);
                 } else if (!holder.claim().equals(claim.id) || holder.token() != token) {
                     lose("the cluster no longer lists this holder");
-                } else if (isHeld()) {
+                } else if (isValid()) {
                     confirmedNanos = sentNanos;
                     lastFailure = "";
                 }

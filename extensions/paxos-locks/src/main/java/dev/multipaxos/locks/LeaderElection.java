@@ -21,7 +21,8 @@ public final class LeaderElection implements AutoCloseable {
     @FunctionalInterface
     public interface Task {
         /**
-         * Leads until the thread is interrupted, which happens when the lock is lost or the election is closed. When
+         * Leads until the lock is lost or the election is closed. Either interrupts the thread, and makes {@link
+         * FencedLock#isHeld} false. When
          * this method ends, the lock is released. One second later, the candidate joins the end of the queue again.
          *
          * @param lock the lock, with the fencing token of this term
@@ -121,6 +122,7 @@ public final class LeaderElection implements AutoCloseable {
         private void lead(Attempt attempt, FencedLock lock) {
             term = lock;
             attempt.activeWhile(lock::isHeld);
+            attempt.onEnd(lock::resign);
             lock.lost().thenRun(attempt::end);
             try {
                 task.lead(lock);

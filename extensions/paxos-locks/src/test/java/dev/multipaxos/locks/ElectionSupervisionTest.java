@@ -1,5 +1,6 @@
 package dev.multipaxos.locks;
 
+import java.util.concurrent.CompletableFuture;
 import static dev.multipaxos.fixtures.Cluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -103,6 +104,31 @@ class ElectionSupervisionTest {
             }
 
             assertThat(others.holder("compactor").join()).isEmpty();
+        }
+    }
+
+    @Test
+    void a_closed_election_ends_the_loop_of_the_guide_but_keeps_the_lock_until_the_task_returns() throws Exception {
+        try (PaxosNode<byte[], byte[]> node = node("node");
+                Locks locks = locks(node)) {
+            CompletableFuture<Void> hasLeftLoop = new CompletableFuture<>();
+            CompletableFuture<Void> mayReturn = new CompletableFuture<>();
+            LeaderElection election = locks.elect("compactor", lock -> {
+                while (lock.isHeld()) {
+                    Thread.yield();
+                }
+                hasLeftLoop.complete(null);
+                mayReturn.join();
+            });
+            await(election::isLeader);
+
+            election.close();
+
+            assertThat(hasLeftLoop).succeedsWithin(Duration.ofMinutes(1));
+            assertThat(locks.holder("compactor").join()).isPresent();
+            mayReturn.complete(null);
+            election.ended().join();
+            await(() -> locks.holder("compactor").join().isEmpty());
         }
     }
 

@@ -30,11 +30,24 @@ import org.springframework.util.ReflectionUtils;
  * must replay its log before that, because those beans may call the cluster. All other events go through the {@link
  * ShutdownGate}. See decision 92. Thread-safe.
  */
-final class StartupEventBuffer
-        implements ApplicationContextAware,
-                BeanFactoryPostProcessor,
-                InstantiationAwareBeanPostProcessor,
-                SmartInitializingSingleton {
+final class StartupEventBuffer implements ApplicationContextAware, BeanFactoryPostProcessor, SmartInitializingSingleton {
+
+    /** This must not be a bean, or Spring counts it twice, and warns that each later bean has missed a processor. */
+    private final class Processor implements InstantiationAwareBeanPostProcessor {
+        @Override
+        public @Nullable Object postProcessBeforeInstantiation(Class<?> type, String name) {
+            if (BackgroundWork.isOwner(type) && isEarly()) {
+                startMulticaster();
+            }
+            return null;
+        }
+
+        @Override
+        public Object postProcessAfterInitialization(Object bean, String name) {
+            return name.equals(APPLICATION_EVENT_MULTICASTER_BEAN_NAME) ? proxyOf(bean) : bean;
+        }
+    }
+
     private final Backlog backlog = new Backlog();
     private final BackgroundWork work = new BackgroundWork();
     private final ShutdownGate gate = new ShutdownGate(work);
@@ -59,7 +72,7 @@ final class StartupEventBuffer
             registry.registerBeanDefinition(APPLICATION_EVENT_MULTICASTER_BEAN_NAME, definition);
         }
         // Another post-processor may inject the member, and Spring creates them all before it registers any.
-        beans.addBeanPostProcessor(this);
+        beans.addBeanPostProcessor(new Processor());
         beans.addBeanPostProcessor(work);
     }
 
@@ -68,17 +81,12 @@ final class StartupEventBuffer
      * early. Spring keeps those events in a set that is not thread-safe, and delivers them before the listeners exist.
      * Its later calls of the two methods change nothing.
      */
-    @Override
-    public @Nullable Object postProcessBeforeInstantiation(Class<?> type, String name) {
-        if (BackgroundWork.isOwner(type) && isEarly()) {
-            for (String step : List.of("initApplicationEventMulticaster", "registerListeners")) {
-                Method method =
-                        Objects.requireNonNull(ReflectionUtils.findMethod(AbstractApplicationContext.class, step));
-                ReflectionUtils.makeAccessible(method);
-                ReflectionUtils.invokeMethod(method, context);
-            }
+    private void startMulticaster() {
+        for (String step : List.of("initApplicationEventMulticaster", "registerListeners")) {
+            Method method = Objects.requireNonNull(ReflectionUtils.findMethod(AbstractApplicationContext.class, step));
+            ReflectionUtils.makeAccessible(method);
+            ReflectionUtils.invokeMethod(method, context);
         }
-        return null;
     }
 
     /** {@return whether Spring has not begun to create the ordinary beans} It defers events until then anyway. */
@@ -87,11 +95,7 @@ final class StartupEventBuffer
         return own != null && !own.getBeanFactory().isConfigurationFrozen();
     }
 
-    @Override
-    public Object postProcessAfterInitialization(Object bean, String name) {
-        if (!name.equals(APPLICATION_EVENT_MULTICASTER_BEAN_NAME)) {
-            return bean;
-        }
+    private Object proxyOf(Object bean) {
         ProxyFactory proxy = new ProxyFactory(bean);
         proxy.setProxyTargetClass(!Modifier.isFinal(bean.getClass().getModifiers()));
         proxy.addAdvice((MethodInterceptor) call -> intercept(bean, call));

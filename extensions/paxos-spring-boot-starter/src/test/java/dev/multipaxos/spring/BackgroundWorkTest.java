@@ -1,5 +1,7 @@
 package dev.multipaxos.spring;
 
+import org.assertj.core.api.InstanceOfAssertFactories;
+import org.springframework.beans.factory.support.AbstractBeanFactory;
 import static dev.multipaxos.spring.Applications.WAIT;
 import static dev.multipaxos.spring.Applications.node;
 import static dev.multipaxos.spring.Applications.oneMember;
@@ -148,6 +150,21 @@ class BackgroundWorkTest {
 
         assertThat(heard).hasSize(20);
         assertThat(REFUSALS).isEmpty();
+    }
+
+    /** Otherwise Spring warns that each bean is "not eligible for getting processed by all BeanPostProcessors". */
+    @Test
+    void springFindsAsManyPostProcessorsAsItExpects() {
+        oneMember().withBean(Counter.class).run(context -> {
+            List<BeanPostProcessor> processors =
+                    ((AbstractBeanFactory) context.getBeanFactory()).getBeanPostProcessors();
+
+            assertThat(processors)
+                    .filteredOn(one -> one.getClass().getSimpleName().equals("BeanPostProcessorChecker"))
+                    .singleElement()
+                    .extracting("beanPostProcessorTargetCount", InstanceOfAssertFactories.INTEGER)
+                    .isLessThanOrEqualTo(processors.size());
+        });
     }
 
     /** Has a client that is not a bean, and returns only when its handler has tried to publish. */

@@ -48,6 +48,8 @@ public final class HostBackupTask implements BackupWriter {
     private static final String KEPT_CHANGING = "the groups kept changing although the hosts were asked to pause them,"
             + " so no consistent state was found. Check that all hosts that lead groups are reachable, and that they"
             + " permit OPERATE for every group";
+    private static final String PAUSES_TOO_BRIEF = "the groups kept changing during the brief pauses. Either the links"
+            + " are too slow for those, or a host that leads groups is unreachable or does not permit OPERATE";
 
     private final ClusterProbe probe;
     private final String only;
@@ -158,7 +160,7 @@ public final class HostBackupTask implements BackupWriter {
             throw new PaxosException.Unavailable(NOT_TAKEN + KEPT_CHANGING);
         } else if (moment == Moment.ATTEMPTED && missedMoment.isEmpty()) {
             try {
-                missedMoment = cut.copy(false) ? "" : KEPT_CHANGING;
+                missedMoment = cut.copy(false) ? "" : PAUSES_TOO_BRIEF;
             } catch (PaxosException.Unavailable e) {
                 missedMoment = String.valueOf(e.getMessage()).replace(NOT_TAKEN, "");
             }

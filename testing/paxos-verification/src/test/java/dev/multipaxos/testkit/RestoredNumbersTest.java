@@ -213,6 +213,7 @@ class RestoredNumbersTest {
             Cluster.await(() -> second.status().health().isReady()
                     && first.status().membership().members().size() == 2);
             assertThat(sum(second, after(kept))).isEqualTo(3);
+            assertThat(first.status().health().toString()).contains("cursor \"index\" is older than the log");
             first.transferLeadership().join();
             check(second, kept);
         }
