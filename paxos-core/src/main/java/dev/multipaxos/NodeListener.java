@@ -29,7 +29,7 @@ public interface NodeListener {
     default void peerConnected(int node) {}
 
     /**
-     * Called when a member becomes unreachable.
+     * Called when a member becomes unreachable: its connection has failed, or it has not responded for about 2 s.
      *
      * @param node the member's id
      */

@@ -36,6 +36,15 @@ public interface RequestService<C, R extends @Nullable Object> {
          * have the same future. Stages that are chained to it must not block.
          */
         CompletableFuture<Void> disconnected();
+
+        /**
+         * {@return whether the caller is another member that has stopped responding, although it is still connected}
+         * That takes 2 s, limited to between two and eight election timeouts, plus the link's response time. The member
+         * may return. This is always false for a client.
+         */
+        default boolean isCallerSilent() {
+            return false;
+        }
     }
 
     /**

@@ -110,6 +110,34 @@ class LastingFaultsTest {
         }
     }
 
+    /** The member's connections stay open, so only its silence can end its transaction. */
+    @Test
+    void a_silent_member_loses_the_write_lock_and_its_transaction_takes_effect_once_when_it_returns() throws Exception {
+        AtomicInteger started = new AtomicInteger();
+        Timing timing = Timing.defaults().withCallDeadline(NEVER);
+        try (Trio trio = Trio.overTcp(
+                directory,
+                member -> member.idleLockTimeout(NEVER)
+                        .lockTimeout(NEVER)
+                        .node(node -> node.timing(timing).transport(cuttable(started.incrementAndGet()))))) {
+            trio.awaitBootstrap();
+            int leader = trio.awaitLeader();
+            int follower = leader % 3 + 1;
+            try (Connection holder = trio.member(follower).dataSource().getConnection()) {
+                update(holder, "CREATE TABLE t(who)");
+                holder.setAutoCommit(false);
+                update(holder, "INSERT INTO t VALUES('silent')");
+
+                cutOff = follower;
+                trio.member(leader).transact(sql -> sql.update("INSERT INTO t VALUES('next')"));
+                cutOff = 0;
+                holder.commit();
+
+                assertThat(query(holder, "SELECT * FROM t")).isEqualTo("next silent");
+            }
+        }
+    }
+
     /** If the waiter got the lock while it is silent, it would block the next writer and then be rolled back. */
     @Test
     void a_waiter_that_has_stopped_polling_does_not_get_the_write_lock_and_continues_when_it_returns()

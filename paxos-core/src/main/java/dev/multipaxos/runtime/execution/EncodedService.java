@@ -32,6 +32,11 @@ public final class EncodedService<C, R> {
 
         /** Implements {@link RequestService.Responder#disconnected}. */
         CompletableFuture<Void> disconnected();
+
+        /** Implements {@link RequestService.Responder#isCallerSilent}. */
+        default boolean isSilent() {
+            return false;
+        }
     }
 
     private final RequestService<C, R> service;
@@ -94,6 +99,11 @@ public final class EncodedService<C, R> {
         @Override
         public CompletableFuture<Void> disconnected() {
             return requester.disconnected();
+        }
+
+        @Override
+        public boolean isCallerSilent() {
+            return requester.isSilent();
         }
 
         @Override

@@ -51,9 +51,9 @@ public final class LogPeers {
         return members;
     }
 
-    /** {@return whether a member is connected, and has the change feed} */
+    /** {@return whether a member is reachable, and has the change feed} */
     boolean isReachable(int member) {
-        return network.isConnected(member) && hasFeed(member);
+        return network.isReachable(member) && hasFeed(member);
     }
 
     private boolean hasFeed(int member) {

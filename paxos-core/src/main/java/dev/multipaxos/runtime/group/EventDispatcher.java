@@ -222,12 +222,11 @@ public final class EventDispatcher implements JournalEvents, PeerEvents, Executi
             parts.leaderCalls().onConnected(peer.node());
             parts.divergenceDetector().onConnected(peer.node());
             leadership.onConnected(peer.node());
-            parts.listener().peerConnected(peer.node());
         } else {
             parts.network().onDisconnected(peer.node());
             parts.changes().onDisconnected(peer.node());
-            parts.listener().peerDisconnected(peer.node());
         }
+        parts.network().links().reportReachability(parts.listener());
     }
 
     @Override

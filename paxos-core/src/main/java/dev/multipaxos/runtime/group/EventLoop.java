@@ -300,13 +300,15 @@ public final class EventLoop {
     }
 
     /**
-     * Sends the probes that are due. Called on ticks if this member owns the process's connections.
+     * Sends the probes that are due, and reports silent peers. Called on ticks if this member owns the process's
+     * connections.
      *
      * @param followerSpacing the factor by which periodic probes between two followers are rarer
      */
     public void probeLinks(int followerSpacing) {
         int leader = replica.isLeader() ? 0 : replica.leader();
         outbox.links().probe(outbox, replica.register(), peer -> leader == 0 || peer == leader ? 1 : followerSpacing);
+        outbox.links().reportReachability(parts.listener());
     }
 
     /**

@@ -17,4 +17,9 @@ record ServicePeers(PeerNetwork network) implements ServiceRequestHandler.Peers 
     public boolean send(int to, ControlMessage message) {
         return network.send(to, message);
     }
+
+    @Override
+    public boolean isSilent(int node) {
+        return network.links().isSilent(node);
+    }
 }

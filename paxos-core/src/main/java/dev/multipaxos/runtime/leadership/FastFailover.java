@@ -10,7 +10,6 @@ import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.util.OneLineLog;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 
 /**
  * Starts an election without waiting for the election timeout when the transport reports that the leader's process has
@@ -68,7 +67,7 @@ public final class FastFailover {
     private boolean reachesQuorum(Replica replica) {
         Configuration members = replica.register().members();
         long reachable = members.bit(replica.self());
-        for (int node : network.connected()) {
+        for (int node : network.reachable()) {
             reachable |= members.bit(node);
         }
         return members.isPhase1Quorum(reachable);
@@ -76,10 +75,9 @@ public final class FastFailover {
 
     /** Returns the member with the highest priority that is reachable and fit to lead. The lowest id breaks a tie. */
     private int firstCandidate(Replica replica) {
-        Set<Integer> reachable = network.connected();
         List<Integer> candidates = new ArrayList<>();
         for (int node : replica.register().members().nodes()) {
-            boolean isReachable = node == replica.self() || reachable.contains(node);
+            boolean isReachable = node == replica.self() || network.isReachable(node);
             if (isReachable && !network.isWitness(node) && disks.of(node).isEmpty()) {
                 candidates.add(node);
             }

@@ -251,7 +251,7 @@ public final class LeadershipTransfers implements Deadlines.Task {
     }
 
     private boolean canTakeOver(int node) {
-        return network.isConnected(node) && !network.isWitness(node) && network.supports(node, FeatureLevels.MEMBERS);
+        return network.isReachable(node) && !network.isWitness(node) && network.supports(node, FeatureLevels.MEMBERS);
     }
 
     @Override

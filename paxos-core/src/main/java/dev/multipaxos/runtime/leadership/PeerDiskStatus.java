@@ -68,11 +68,11 @@ public final class PeerDiskStatus implements Deadlines.Task {
         return changed;
     }
 
-    /** {@return the report of this node or of a connected peer, even if it has nothing to report; otherwise null} */
+    /** {@return the report of this node or of a reachable peer, even if it has nothing to report; otherwise null} */
     ControlMessage.@Nullable DiskFull reportOf(int node) {
         if (node == self) {
             return own;
-        } else if (!network.isConnected(node)) {
+        } else if (!network.isReachable(node)) {
             return null;
         }
         DiskFullReport report = reports.get(node);

@@ -86,9 +86,9 @@ public final class MembershipMonitor {
 
     /** {@return whether there are members that this node cannot reach} */
     public boolean isMissingSome() {
-        Set<Integer> reached = parts.network().connected();
         return replica.register().members().voters().stream()
-                .anyMatch(voter -> voter.node() != settings.node() && !reached.contains(voter.node()));
+                .anyMatch(voter ->
+                        voter.node() != settings.node() && !parts.network().isReachable(voter.node()));
     }
 
     private void follow(Register register) {

@@ -21,6 +21,9 @@ final class LinkState {
      */
     private static final int ELECTIONS_MAX = 8;
 
+    /** A peer is silent after this time without a response, limited to between two and eight election timeouts. */
+    private static final long SILENCE_NANOS = 2_000_000_000L;
+
     /** A vote may wait for the write in progress and for its own write, and a report shows only part of a write. */
     private static final int WRITES_PER_RESPONSE = 4;
 
@@ -63,7 +66,8 @@ final class LinkState {
     private volatile boolean isSilent;
     private volatile Probe.Votes votes = Probe.Votes.ALL;
     private boolean isUnanswered; // Whether a probe was sent after the last response, on any connection.
-    private long unansweredNanos; // When the first of those probes was sent.
+    private long askedNanos; // When the first of those probes was sent.
+    private boolean wasReachable; // As of the last call of takeReachabilityChange.
     private boolean respondsToProbes;
     private int interruptions;
     private long interruptedNanos;
@@ -113,6 +117,18 @@ final class LinkState {
     /** {@return whether messages travel in both directions} The peer responds on a connection of its own. */
     boolean isReachable() {
         return isConnected && !isSilent;
+    }
+
+    /** {@return whether {@link #isReachable} has changed since the last call} */
+    boolean takeReachabilityChange() {
+        boolean hasChanged = isReachable() != wasReachable;
+        wasReachable ^= hasChanged;
+        return hasChanged;
+    }
+
+    /** Implements {@link PeerLinks#unansweredNanos}. */
+    long unansweredNanos(long nowNanos) {
+        return isUnanswered ? nowNanos - askedNanos : 0;
     }
 
     /** {@return the votes that the peer can get, according to its last response} */
@@ -188,7 +204,8 @@ final class LinkState {
     }
 
     /**
-     * {@return a probe that must be sent now, or null} Short probes are also sent periodically, for the estimate.
+     * {@return a probe that must be sent now, or null} Short probes are also sent periodically, for the estimate. Also
+     * notices that the peer has become silent.
      *
      * @param spacing the number of election timeouts between two periodic probes
      */
@@ -197,6 +214,7 @@ final class LinkState {
         if (!isConnected || !respondsToProbes) {
             return null;
         }
+        updateSilence(nowNanos);
         long timeoutNanos = roundTrip.timeoutNanos();
         long shortPauseNanos = shortFrames.isDue(nowNanos)
                 ? Math.min(electionNanos, timeoutNanos)
@@ -215,9 +233,8 @@ final class LinkState {
     }
 
     private Probe probe(Lane lane, long nowNanos) {
-        unansweredNanos = isUnanswered ? unansweredNanos : nowNanos;
+        askedNanos = isUnanswered ? askedNanos : nowNanos;
         isUnanswered = true;
-        updateSilence(nowNanos);
         // The groups of a host read the clock at different times, so a caller's time may be slightly in the past.
         lane.probedNanos = nowNanos - lane.probedNanos > 0 ? nowNanos : lane.probedNanos + 1;
         lane.isWanted &= !lane.isDue(nowNanos);
@@ -228,8 +245,8 @@ final class LinkState {
     }
 
     private void updateSilence(long nowNanos) {
-        isSilent =
-                isUnanswered && nowNanos - unansweredNanos >= ELECTIONS_MAX * electionNanos + roundTrip.timeoutNanos();
+        long silenceNanos = Math.clamp(SILENCE_NANOS, 2 * electionNanos, ELECTIONS_MAX * electionNanos);
+        isSilent = unansweredNanos(nowNanos) >= silenceNanos + roundTrip.timeoutNanos();
     }
 
     void onResponse(Probe response, long nowNanos) {

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.peer;
 
+import dev.multipaxos.NodeListener;
 import dev.multipaxos.Timing;
 import dev.multipaxos.core.Parameters;
 import dev.multipaxos.core.Register;
@@ -57,6 +58,12 @@ public final class PeerLinks {
     public long lastRoundTripNanos(int member) {
         LinkState link = links.get(processOf.applyAsInt(member));
         return link == null ? Long.MAX_VALUE : link.lastRoundTripNanos();
+    }
+
+    /** {@return for how long a probe has waited, while no response to any probe has come from a member} */
+    public long unansweredNanos(int member) {
+        LinkState link = links.get(processOf.applyAsInt(member));
+        return link == null ? 0 : link.unansweredNanos(clock.nowNanos());
     }
 
     /** {@return the time within which a member nearly always responds; 0 if unknown} Any thread may call this. */
@@ -188,6 +195,20 @@ public final class PeerLinks {
                     due != null;
                     due = link.nextProbe(factor, clock.nowNanos())) {
                 outbox.send(peer, due);
+            }
+        }
+    }
+
+    /** Reports the processes whose {@linkplain #isReachable reachability} has changed since the last call. */
+    public void reportReachability(NodeListener listener) {
+        for (Map.Entry<Integer, LinkState> entry : links.entrySet()) {
+            if (!entry.getValue().takeReachabilityChange()) {
+                continue;
+            }
+            if (entry.getValue().isReachable()) {
+                listener.peerConnected(entry.getKey());
+            } else {
+                listener.peerDisconnected(entry.getKey());
             }
         }
     }

@@ -41,6 +41,14 @@ public final class PeerNetwork {
         return gate.isConnected(node);
     }
 
+    /**
+     * {@return whether a peer is connected and responds} Use this to choose a peer to wait for, because a frozen peer
+     * stays connected for several seconds.
+     */
+    public boolean isReachable(int node) {
+        return isConnected(node) && !links().isSilent(node);
+    }
+
     /** {@return whether a peer has announced at least the given levels} */
     public boolean supports(int node, FeatureLevels levels) {
         return handshake.levels(node).covers(levels);

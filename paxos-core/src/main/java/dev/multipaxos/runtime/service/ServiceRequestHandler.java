@@ -40,6 +40,9 @@ public final class ServiceRequestHandler implements Deadlines.Task {
 
         /** Sends a message, and returns false if it was dropped immediately. */
         boolean send(int to, ControlMessage message);
+
+        /** {@return whether a member is connected, but has stopped responding} Any thread may call this. */
+        boolean isSilent(int node);
     }
 
     /**
@@ -208,6 +211,11 @@ public final class ServiceRequestHandler implements Deadlines.Task {
         @Override
         public CompletableFuture<Void> disconnected() {
             return disconnected;
+        }
+
+        @Override
+        public boolean isSilent() {
+            return parts.peers().isSilent(from);
         }
 
         @Override

@@ -50,6 +50,11 @@ class RequestBridgeTest {
             receivers.add(to);
             return sent.add(message);
         }
+
+        @Override
+        public boolean isSilent(int node) {
+            return false;
+        }
     };
 
     private final SteppedLoop loop = new SteppedLoop();

@@ -40,7 +40,8 @@ import org.jspecify.annotations.Nullable;
  * that it does not mistake a long wait for a failed member. Thread-safe.
  *
  * <p>A caller's transaction, cursors, snapshot and upload end when all connections that it has used are closed. The
- * outcome of its last write is kept, because the caller may only be reconnecting.
+ * outcome of its last write is kept, because the caller may only be reconnecting. A member that has stopped responding
+ * loses only its transaction, which blocks other writers.
  */
 @SuppressWarnings("CollectionUndefinedEquality") // A connection is identified by the identity of its future.
 final class CallServer implements AutoCloseable {
@@ -151,6 +152,7 @@ final class CallServer implements AutoCloseable {
         private long deliveredNanos;
         private ReadServer reads = handler.newReadServer();
         private @Nullable Write abandonment; // rolls the transaction back; null if none is open
+        private BooleanSupplier isMemberSilent = () -> false; // for as long as a transaction is open
         private Kind kind = Kind.WRITE; // of the latest call that has started
         private long number;
         private long usedNanos = System.nanoTime();
@@ -198,6 +200,9 @@ final class CallServer implements AutoCloseable {
             }
             if (!started && call.getRequestOffset() == upload.size()) {
                 receive(call, responder);
+            }
+            if (abandonment != null) {
+                isMemberSilent = responder::isCallerSilent;
             }
             if (response != null) {
                 deliver(responder, response, call.getResponseOffset());
@@ -278,8 +283,13 @@ final class CallServer implements AutoCloseable {
 
         private synchronized void onWritten(long call, boolean isOpen) {
             if (call == number && !isOpen) {
-                abandonment = null;
+                forgetTransaction();
             }
+        }
+
+        private void forgetTransaction() {
+            abandonment = null;
+            isMemberSilent = () -> false;
         }
 
         private CompletableFuture<Response> startRead() throws InvalidProtocolBufferException {
@@ -346,10 +356,14 @@ final class CallServer implements AutoCloseable {
                 running = false;
                 response = null;
             }
+            abandonTransaction();
+        }
+
+        private void abandonTransaction() {
             // Cancelling the step instead would store that failure as the outcome, even for a caller that reconnects.
             if (abandonment != null) {
                 handler.write(abandonment);
-                abandonment = null;
+                forgetTransaction();
             }
         }
 
@@ -362,6 +376,8 @@ final class CallServer implements AutoCloseable {
             boolean isCommitting = running && kind == Kind.COMMIT; // A commit that has arrived runs to its end.
             if (!isCommitting && !connections.isEmpty() && connections.stream().allMatch(CompletableFuture::isDone)) {
                 onGone();
+            } else if (!isCommitting && isMemberSilent.getAsBoolean()) {
+                abandonTransaction();
             }
             long idleNanos = nowNanos - usedNanos;
             if (idleNanos > POLL_NANOS) {
