@@ -25,7 +25,10 @@ public record Slowdown(int member, Cause cause, String detail) {
         DISK_SLOW,
         /** The member is many seconds behind, and none of the other causes explains it. */
         LAGS,
-        /** The round trip to the member is much longer than usual, because of the link or a lack of CPU at its ends. */
+        /**
+         * The round trip to the member is much longer than usual, because of the link or a lack of CPU at its ends. Or
+         * the member's links keep stalling, as they do if it loses packets.
+         */
         LINK_SLOW,
         /** The connection to the member is open, but the member does not respond on it. */
         LINK_SILENT,

@@ -238,8 +238,17 @@ class GoldenBytesTest {
                         new ControlMessage.Fitness.Purpose(true, true, true, false, 2),
                         true,
                         new ControlMessage.Fitness.Apply(3, 4, 5, 6, 7, true, false),
-                        new ControlMessage.Fitness.Machine(8, 9, Map.of(2, 10L)),
+                        new ControlMessage.Fitness.Machine(8, 9, Map.of(2, 10L), Map.of(), Set.of()),
                         new ControlMessage.Fitness.Echo(-11, 12, 13)));
+        peer(
+                all,
+                "Fitness with stalls",
+                new ControlMessage.Fitness(
+                        ControlMessage.Fitness.Purpose.INFORM,
+                        true,
+                        ControlMessage.Fitness.Apply.UNKNOWN,
+                        new ControlMessage.Fitness.Machine(0, 0, Map.of(2, 10L), Map.of(3, 14L), Set.of(3)),
+                        ControlMessage.Fitness.Echo.NONE));
         peer(all, "Probe", new ControlMessage.Probe(-5, false, false, 0));
         peer(all, "Probe response", new ControlMessage.Probe(5, true, true, 7));
         peer(all, "ResponsePending", new ControlMessage.ResponsePending(true));

@@ -300,7 +300,7 @@ final class Samples {
                 random.nextBoolean(),
                 new ControlMessage.Fitness.Apply(
                         number(), number(), number(), number(), number(), random.nextBoolean(), random.nextBoolean()),
-                new ControlMessage.Fitness.Machine(number(), number(), distances),
+                new ControlMessage.Fitness.Machine(number(), number(), distances, distances, distances.keySet()),
                 new ControlMessage.Fitness.Echo(anyLong(), anyLong(), number()));
     }
 

@@ -115,6 +115,7 @@ final class PeerMessageDispatcher implements PeerFrames {
     /** Decodes and dispatches one frame. */
     void read(PeerGate.PeerFrame frame) {
         sender = frame.node();
+        parts.network().links().onFrame(sender);
         wasControlMessage = false;
         wasProbe = false;
         wasHeartbeat = false;

@@ -139,6 +139,7 @@ final class Peers {
         for (Peer peer : all.values()) {
             if (hasTraffic.get(peer.id())) {
                 peer.onTraffic();
+                host.catalogNode().network().links().onFrame(peer.id());
             }
             peer.pass(ticks);
             updateReachable(peer);

@@ -4,7 +4,8 @@ import dev.multipaxos.wire.peer.ControlMessage.Fitness.Echo;
 
 /**
  * Measures the distance to one peer, which is the shortest recent round trip of the fitness reports. Unlike a smoothed
- * round trip, a minimum ignores pauses and brief queues. Owned by the event loop.
+ * round trip, a minimum ignores pauses and brief queues. It ignores packet loss too, so the periods in which the link
+ * has stalled are counted beside it. Owned by the event loop.
  */
 final class DistanceTracker {
     static final long UNKNOWN = Long.MAX_VALUE;
@@ -38,6 +39,8 @@ final class DistanceTracker {
     private final Minimum usual = new Minimum();
     private long periods;
     private int silentPeriods;
+    private int stalls; // One bit for each of the last 32 periods, which is set if the link had stalled.
+    private int totalStalls; // The bits of those periods in which nothing at all had arrived.
     private boolean isShrinking;
     private long echoedNanos; // The newest report of this process that the peer has confirmed.
     private long peerSentNanos; // The peer's timestamp in its last report; 0 if there is none.
@@ -88,6 +91,30 @@ final class DistanceTracker {
         if (periods % USUAL_PERIODS == 0) {
             usual.endSpan();
         }
+    }
+
+    /**
+     * Samples the link, once per period. On a distant link the responses are late, but they keep coming. After a lost
+     * packet, none comes until TCP has sent it again. A queue that fills at once has the same effect, except that it
+     * keeps delivering other frames.
+     *
+     * @param unansweredNanos for how long no probe has been answered
+     * @param unheardNanos for how long no frame has arrived
+     */
+    void sampleStall(long unansweredNanos, long unheardNanos, long periodNanos) {
+        long allowedNanos = usual.get() == UNKNOWN ? UNKNOWN : 2 * (periodNanos + usual.get());
+        stalls = (stalls << 1) | (unansweredNanos >= allowedNanos ? 1 : 0);
+        totalStalls = (totalStalls << 1) | (Math.min(unansweredNanos, unheardNanos) >= allowedNanos ? 1 : 0);
+    }
+
+    /** {@return whether nothing at all arrived during one of the {@link #stalledPeriods}} */
+    boolean wasUnheard() {
+        return totalStalls != 0;
+    }
+
+    /** {@return in how many of the last 32 periods the link had stalled} */
+    int stalledPeriods() {
+        return Integer.bitCount(stalls);
     }
 
     /** {@return whether the peer has confirmed a report of the given time or later} */

@@ -146,7 +146,7 @@ public final class FitnessReports {
             periodNanos = nowNanos;
             Set<Integer> peers = peers();
             received.keySet().retainAll(peers);
-            machine.beginPeriod(peers, nowNanos);
+            machine.beginPeriod(peers, network.links(), nowNanos);
             periods++;
             for (int peer : peers) {
                 if (periods % followerPeriods == 0 || isLeaderLink(peer)) {
@@ -271,7 +271,13 @@ public final class FitnessReports {
     private Candidate candidate(int member, boolean may, Fitness.Apply apply, Fitness.Machine measured) {
         long quorumNanos =
                 quorumNanos(member, process -> measured.distanceNanos().getOrDefault(process, DistanceTracker.UNKNOWN));
-        return new Candidate(member, may, apply, measured, quorumNanos);
+        long stalledNanos = quorumNanos(member, process -> stalledNanos(measured, process));
+        return new Candidate(member, processOf(member), may, apply, measured, quorumNanos, stalledNanos);
+    }
+
+    private static long stalledNanos(Fitness.Machine measured, int process) {
+        return measured.stalledNanos()
+                .getOrDefault(process, measured.distanceNanos().containsKey(process) ? 0 : DistanceTracker.UNKNOWN);
     }
 
     long quorumNanos(int member, IntToLongFunction distanceToProcess) {
@@ -307,7 +313,14 @@ public final class FitnessReports {
         for (int member : members) {
             Fitness.Machine measured = member == self ? machine.own() : machine.of(processOf(member));
             if (measured != null) {
-                known.add(new Candidate(member, true, Fitness.Apply.UNKNOWN, measured, DistanceTracker.UNKNOWN));
+                known.add(new Candidate(
+                        member,
+                        processOf(member),
+                        true,
+                        Fitness.Apply.UNKNOWN,
+                        measured,
+                        DistanceTracker.UNKNOWN,
+                        DistanceTracker.UNKNOWN));
             }
         }
         return fittest(members, known);
@@ -317,7 +330,7 @@ public final class FitnessReports {
         List<Integer> fit = new ArrayList<>(members);
         for (Candidate one : known) {
             if (!rules.isReady(one)
-                    || known.stream().anyMatch(other -> rules.isReady(other) && FitnessRules.isSlower(one, other))) {
+                    || known.stream().anyMatch(other -> rules.isReady(other) && rules.isSlower(one, other))) {
                 fit.remove(Integer.valueOf(one.member()));
             }
         }
@@ -343,6 +356,6 @@ public final class FitnessReports {
         return one != null
                 && other != null
                 && !rules.hangs(other)
-                && (FitnessRules.isSlower(one, other) || (!rules.isReady(one) && rules.isReady(other)));
+                && (rules.isSlower(one, other) || (!rules.isReady(one) && rules.isReady(other)));
     }
 }

@@ -27,12 +27,24 @@ record FitnessRules(long periodNanos) {
     /** A slot may take this many times as long as another member's slowest slot before it counts as hung. */
     private static final int SLOT_SPREAD = 3;
 
+    /** A single sample of a stall may be due to a pause of the process that took it. */
+    private static final int STALLED_PERIODS_MIN = 2;
+
     /**
      * What is known about a member.
      *
+     * @param process the id under which the other members' machines know this one
      * @param quorumNanos the distance to the nearest quorum; {@link DistanceTracker#UNKNOWN} if it is not known
+     * @param stalledNanos for how long the links to the steadiest quorum have recently stalled; may be unknown too
      */
-    record Candidate(int member, boolean mayLead, Fitness.Apply apply, Fitness.Machine machine, long quorumNanos) {}
+    record Candidate(
+            int member,
+            int process,
+            boolean mayLead,
+            Fitness.Apply apply,
+            Fitness.Machine machine,
+            long quorumNanos,
+            long stalledNanos) {}
 
     static FitnessRules of(Timing timing) {
         return new FitnessRules(
@@ -89,8 +101,23 @@ record FitnessRules(long periodNanos) {
         return own / SLOWER >= others && own - others >= NEGLIGIBLE_NANOS;
     }
 
-    static boolean isSlower(Candidate one, Candidate reference) {
-        return appliesSlower(one, reference) || writesSlower(one, reference);
+    /**
+     * Returns whether a member's links stall clearly more often, as they do if it loses packets. The other member must
+     * have seen their common link stall too, which rules out a pause of either, and a report from before a stall of the
+     * whole network. One of the two must have received nothing at all, which rules out a full link.
+     */
+    boolean stallsMore(Candidate one, Candidate reference) {
+        long nanos =
+                Math.min(one.stalledNanos(), reference.machine().stalledNanos().getOrDefault(one.process(), 0L));
+        return one.stalledNanos() != DistanceTracker.UNKNOWN
+                && nanos >= STALLED_PERIODS_MIN * periodNanos
+                && nanos / SLOWER >= reference.stalledNanos()
+                && (reference.machine().unheard().contains(one.process())
+                        || one.machine().unheard().contains(reference.process()));
+    }
+
+    boolean isSlower(Candidate one, Candidate reference) {
+        return appliesSlower(one, reference) || writesSlower(one, reference) || stallsMore(one, reference);
     }
 
     static boolean isFarther(Candidate one, Candidate reference) {

@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes a leader transfer its leadership to a member that is clearly better ({@code docs/decisions/0080}). A leader
- * that hangs, or has not applied the slots of earlier terms, leaves after one window. A leader that is slow or distant
- * leaves once the same member has been better in several consecutive windows. The leader never steps down without a
- * successor. Owned by the event loop.
+ * that hangs, whose links stall, or that has not applied the slots of earlier terms, leaves after about one window. A
+ * leader that is slow or distant leaves once the same member has been better in several consecutive windows. The leader
+ * never steps down without a successor. Owned by the event loop.
  */
 public final class LeaderFitness implements Deadlines.Task {
 
@@ -153,6 +153,7 @@ public final class LeaderFitness implements Deadlines.Task {
         } else if (!replica.isHandingOver()
                 && !leavesBecauseOfBacklog(nowNanos)
                 && !leavesBecauseOfHang(elapsedNanos, nowNanos)
+                && !leavesBecauseOfStalls(nowNanos)
                 && !leavesBecauseOfCheck(nowNanos)) {
             compare(nowNanos);
             leaveIfWorse(nowNanos);
@@ -241,6 +242,25 @@ public final class LeaderFitness implements Deadlines.Task {
         return true;
     }
 
+    /** Stalls count as a hang, because they stop commands, and lengthen the election timeouts of the followers. */
+    private boolean leavesBecauseOfStalls(long nowNanos) {
+        if (reports.machine().own().stalledNanos().isEmpty()) {
+            return false;
+        }
+        Candidate own = reports.own();
+        List<Candidate> better = successors(nowNanos).stream()
+                .filter(other -> rules.isReady(other) && !rules.isSlower(other, own) && rules.stallsMore(own, other))
+                .toList();
+        if (better.isEmpty() || !transfers.allowsForHang(own.stalledNanos(), rules.windowNanos(), nowNanos)) {
+            return false;
+        }
+        transfer(
+                SlowdownText.worse(reports, Cause.LINK_SLOW, own, better.getFirst()),
+                better.stream().map(Candidate::member).toList(),
+                nowNanos);
+        return true;
+    }
+
     /**
      * Only the leader checks commands, so no comparison tells a hang from an expensive check. The leader therefore
      * waits until a call would have failed, and observes the whole pause between transfers.
@@ -305,7 +325,7 @@ public final class LeaderFitness implements Deadlines.Task {
 
     /** {@return whether another member is clearly better in one respect, and clearly worse in none} */
     private boolean isBetter(Candidate other, Candidate own, Cause cause) {
-        if (!rules.isReady(other) || FitnessRules.isSlower(other, own) || FitnessRules.isFarther(other, own)) {
+        if (!rules.isReady(other) || rules.isSlower(other, own) || FitnessRules.isFarther(other, own)) {
             return false;
         }
         return switch (cause) {
@@ -436,7 +456,7 @@ public final class LeaderFitness implements Deadlines.Task {
         Candidate other = reports.of(member, nowNanos);
         return other == null
                 || (rules.isReady(other)
-                        && !FitnessRules.isSlower(other, own)
+                        && !rules.isSlower(other, own)
                         && (ignoresDistance || !FitnessRules.isFarther(other, own)));
     }
 }

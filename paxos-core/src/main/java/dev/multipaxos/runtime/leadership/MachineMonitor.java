@@ -1,11 +1,13 @@
 package dev.multipaxos.runtime.leadership;
 
 import dev.multipaxos.runtime.loop.Deadlines;
+import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.wire.peer.ControlMessage.Fitness;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -77,18 +79,27 @@ final class MachineMonitor {
     }
 
     /** Begins a period, and forgets the processes that are not among the given peers. */
-    void beginPeriod(Set<Integer> connected, long nowNanos) {
+    void beginPeriod(Set<Integer> connected, PeerLinks probes, long nowNanos) {
         links.keySet().retainAll(connected);
         peers.keySet().retainAll(connected);
         Map<Integer, Long> distances = new TreeMap<>();
+        Map<Integer, Long> stalls = new TreeMap<>();
+        Set<Integer> unheard = new TreeSet<>();
         for (int peer : connected) {
             DistanceTracker link = link(peer, nowNanos);
             link.onPeriod();
             if (link.recentNanos() != DistanceTracker.UNKNOWN) {
                 distances.put(peer, link.recentNanos());
             }
+            link.sampleStall(probes.unansweredNanos(peer), probes.unheardNanos(peer), rules.periodNanos());
+            if (link.stalledPeriods() > 0) {
+                stalls.put(peer, link.stalledPeriods() * rules.periodNanos());
+            }
+            if (link.wasUnheard()) {
+                unheard.add(peer);
+            }
         }
-        own = new Fitness.Machine(diskDelayNanos, diskStallNanos, distances);
+        own = new Fitness.Machine(diskDelayNanos, diskStallNanos, distances, stalls, unheard);
     }
 
     DistanceTracker link(int peer, long nowNanos) {

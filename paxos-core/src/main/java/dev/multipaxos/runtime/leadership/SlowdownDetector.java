@@ -190,6 +190,7 @@ public final class SlowdownDetector implements Deadlines.Task {
         } else {
             compare(Cause.DISK_SLOW, one, all, FitnessRules::writesSlower);
         }
+        compare(Cause.LINK_SLOW, one, all, rules::stallsMore);
         List<Candidate> applying = new ArrayList<>();
         boolean applyHangs = false;
         for (Candidate other : all) {

@@ -45,6 +45,9 @@ final class SlowdownText {
                 "the disk of member " + member + " delays a write by about "
                         + time(one.machine().diskDelayNanos()) + other
                         + time(better.machine().diskDelayNanos());
+            case LINK_SLOW ->
+                "the links from member " + member + " to a quorum have recently stalled, unlike those of member "
+                        + reports.processOf(better.member()) + ", which suggests packet loss";
             default ->
                 "the round trip of the leader, member " + member + ", to a quorum takes " + time(one.quorumNanos())
                         + other + time(better.quorumNanos());

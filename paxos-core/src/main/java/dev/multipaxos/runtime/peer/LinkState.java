@@ -67,6 +67,7 @@ final class LinkState {
     private volatile Probe.Votes votes = Probe.Votes.ALL;
     private boolean isUnanswered; // Whether a probe was sent after the last response, on any connection.
     private long askedNanos; // When the first of those probes was sent.
+    private long heardNanos; // When the last frame of any kind arrived.
     private boolean wasReachable; // As of the last call of takeReachabilityChange.
     private boolean respondsToProbes;
     private int interruptions;
@@ -82,6 +83,7 @@ final class LinkState {
         this.longFrames = new Lane(nowNanos);
         this.window = new SendWindow(electionNanos / 2);
         this.interruptedNanos = nowNanos;
+        this.heardNanos = nowNanos;
         this.longPauseNanos = heartbeatNanos;
     }
 
@@ -129,6 +131,15 @@ final class LinkState {
     /** Implements {@link PeerLinks#unansweredNanos}. */
     long unansweredNanos(long nowNanos) {
         return isUnanswered ? nowNanos - askedNanos : 0;
+    }
+
+    void onFrame(long nowNanos) {
+        heardNanos = nowNanos;
+    }
+
+    /** Implements {@link PeerLinks#unheardNanos}. */
+    long unheardNanos(long nowNanos) {
+        return nowNanos - heardNanos;
     }
 
     /** {@return the votes that the peer can get, according to its last response} */

@@ -66,6 +66,12 @@ public final class PeerLinks {
         return link == null ? 0 : link.unansweredNanos(clock.nowNanos());
     }
 
+    /** {@return for how long no frame has arrived from a member's process} */
+    public long unheardNanos(int member) {
+        LinkState link = links.get(processOf.applyAsInt(member));
+        return link == null ? 0 : link.unheardNanos(clock.nowNanos());
+    }
+
     /** {@return the time within which a member nearly always responds; 0 if unknown} Any thread may call this. */
     public long timeoutNanos(int member) {
         LinkState link = links.get(processOf.applyAsInt(member));
@@ -169,6 +175,14 @@ public final class PeerLinks {
     /** Records the transport's report that frames were lost with a connection. */
     public void onFramesLost(int peer) {
         link(peer).onInterrupted(clock.nowNanos());
+    }
+
+    /** Records that a frame of any kind has arrived. */
+    public void onFrame(int member) {
+        LinkState link = links.get(processOf.applyAsInt(member));
+        if (link != null) {
+            link.onFrame(clock.nowNanos());
+        }
     }
 
     /** Handles the response to a probe of this process. */

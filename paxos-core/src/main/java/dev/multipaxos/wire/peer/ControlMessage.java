@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -254,9 +255,16 @@ public sealed interface ControlMessage {
          * @param diskDelayNanos how long a write has recently taken, weighted by the share of time with a write
          * @param diskStallNanos the duration of the write in progress
          * @param distanceNanos the shortest recent round trip to each peer
+         * @param stalledNanos for how long the link to each peer has recently stalled, if at all
+         * @param unheard the peers from which no frame at all arrived during one of those stalls
          */
-        public record Machine(long diskDelayNanos, long diskStallNanos, Map<Integer, Long> distanceNanos) {
-            public static final Machine UNKNOWN = new Machine(0, 0, Map.of());
+        public record Machine(
+                long diskDelayNanos,
+                long diskStallNanos,
+                Map<Integer, Long> distanceNanos,
+                Map<Integer, Long> stalledNanos,
+                Set<Integer> unheard) {
+            public static final Machine UNKNOWN = new Machine(0, 0, Map.of(), Map.of(), Set.of());
         }
 
         /**

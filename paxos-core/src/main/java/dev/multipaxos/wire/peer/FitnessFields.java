@@ -8,8 +8,11 @@ import dev.multipaxos.wire.peer.ControlMessage.Fitness;
 import dev.multipaxos.wire.proto.PeerProto;
 import dev.multipaxos.wire.proto.PeerProto.PeerHead;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** Encodes and decodes {@link Fitness} reports. */
 final class FitnessFields {
@@ -40,6 +43,10 @@ final class FitnessFields {
         report.machine()
                 .distanceNanos()
                 .forEach((peer, nanos) -> proto.addPeers(peer).addDistanceNanos(nanos));
+        report.machine()
+                .stalledNanos()
+                .forEach((peer, nanos) -> proto.addStalledPeers(peer).addStalledNanos(nanos));
+        proto.addAllUnheardPeers(report.machine().unheard());
         return new OutgoingHeader(PeerHead.FITNESS_FIELD_NUMBER, proto.build());
     }
 
@@ -59,20 +66,31 @@ final class FitnessFields {
                         proto.getApplyIsHeavy(),
                         proto.getApplyIsCapturing()),
                 new Fitness.Machine(
-                        duration(proto.getDiskDelayNanos()), duration(proto.getDiskStallNanos()), distances(proto)),
+                        duration(proto.getDiskDelayNanos()),
+                        duration(proto.getDiskStallNanos()),
+                        byPeer(proto.getPeersList(), proto.getDistanceNanosList(), "distances"),
+                        byPeer(proto.getStalledPeersList(), proto.getStalledNanosList(), "stalls"),
+                        peers(proto.getUnheardPeersList())),
                 new Fitness.Echo(proto.getSentNanos(), proto.getEchoedNanos(), duration(proto.getHeldNanos())));
     }
 
-    private static Map<Integer, Long> distances(PeerProto.Fitness proto) throws WireException {
-        if (proto.getPeersCount() != proto.getDistanceNanosCount()) {
-            throw HeaderFields.bad("a fitness report with " + proto.getPeersCount() + " peers and "
-                    + proto.getDistanceNanosCount() + " distances");
+    private static Map<Integer, Long> byPeer(List<Integer> peers, List<Long> nanos, String what) throws WireException {
+        if (peers.size() != nanos.size()) {
+            throw HeaderFields.bad("a fitness report with " + peers.size() + " peers and " + nanos.size() + " " + what);
         }
-        Map<Integer, Long> distances = new TreeMap<>();
-        for (int i = 0; i < proto.getPeersCount(); i++) {
-            distances.put(HeaderFields.node("a peer", proto.getPeers(i)), duration(proto.getDistanceNanos(i)));
+        Map<Integer, Long> durations = new TreeMap<>();
+        for (int i = 0; i < peers.size(); i++) {
+            durations.put(HeaderFields.node("a peer", peers.get(i)), duration(nanos.get(i)));
         }
-        return distances;
+        return durations;
+    }
+
+    private static Set<Integer> peers(List<Integer> ids) throws WireException {
+        Set<Integer> peers = new TreeSet<>();
+        for (int id : ids) {
+            peers.add(HeaderFields.node("a peer", id));
+        }
+        return peers;
     }
 
     private static long duration(long nanos) throws WireException {

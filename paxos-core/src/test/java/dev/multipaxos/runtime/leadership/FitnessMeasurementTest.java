@@ -140,6 +140,27 @@ class FitnessMeasurementTest {
     }
 
     @Test
+    void a_link_stalls_only_beyond_what_its_distance_explains_and_a_pause_counts_once() {
+        DistanceTracker link = new DistanceTracker(0);
+        link.onEcho(new Echo(7, link.echo(1).sentNanos(), 0), DistanceTracker.UNKNOWN, 1 + 300 * MILLI);
+
+        link.sampleStall(1_099 * MILLI, 1_099 * MILLI, 250 * MILLI);
+        assertThat(link.stalledPeriods()).isZero();
+
+        link.sampleStall(60_000 * MILLI, 0, 250 * MILLI);
+        assertThat(link.stalledPeriods()).isOne();
+        assertThat(link.wasUnheard()).isFalse();
+
+        link.sampleStall(1_100 * MILLI, 1_100 * MILLI, 250 * MILLI);
+        assertThat(link.wasUnheard()).isTrue();
+
+        for (int period = 0; period < 32; period++) {
+            link.sampleStall(0, 0, 250 * MILLI);
+        }
+        assertThat(link.stalledPeriods()).isZero();
+    }
+
+    @Test
     void a_distance_excludes_the_time_that_the_peer_held_the_report_and_ignores_a_pause() {
         DistanceTracker link = new DistanceTracker(0);
         link.onEcho(new Echo(7, link.echo(1).sentNanos(), 200 * MILLI), DistanceTracker.UNKNOWN, 1 + 280 * MILLI);
