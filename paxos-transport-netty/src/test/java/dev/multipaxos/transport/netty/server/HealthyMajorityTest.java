@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class HealthyMajorityTest {
     private static final Duration BOUND = ofSeconds(3);
+    private static final Duration LOSS_BOUND = ofSeconds(15);
     private static final Duration TRAFFIC_INTERVAL = ofMillis(50);
     private static final int SAMPLE_SIZE = 40;
 
@@ -57,7 +59,24 @@ class HealthyMajorityTest {
         FOLLOWER
     }
 
-    private record Case(Caller caller, Traffic traffic, Victim victim, Outage outage, Further further) {
+    /** {@code hasTransaction} tells whether the victim has an open transaction, for which all writers must wait. */
+    private record Case(
+            Caller caller, Traffic traffic, Victim victim, Outage outage, Further further, boolean hasTransaction) {
+        Case(Caller caller, Traffic traffic, Victim victim, Outage outage, Further further) {
+            this(caller, traffic, victim, outage, further, false);
+        }
+
+        /** Only nodes run SQL. A leader's transactions end with its term, and a member that responds keeps its own. */
+        boolean canHaveTransaction() {
+            return (caller == Caller.NODE || caller == Caller.PAXOS_CLIENT)
+                    && victim == Victim.FOLLOWER
+                    && outage.silences();
+        }
+
+        Case withTransaction() {
+            return new Case(caller, traffic, victim, outage, further, true);
+        }
+
         boolean hasClient() {
             return caller == Caller.PAXOS_CLIENT || caller == Caller.HOST_CLIENT;
         }
@@ -68,7 +87,8 @@ class HealthyMajorityTest {
 
         @Override
         public String toString() {
-            return caller + "-" + traffic + "-" + victim + "-" + outage + "-" + further;
+            return caller + "-" + traffic + "-" + victim + "-" + outage + "-" + further
+                    + (hasTransaction ? "-TRANSACTION" : "");
         }
     }
 
@@ -89,6 +109,11 @@ class HealthyMajorityTest {
     void a_read_does_not_stay_with_a_lagging_host_once_the_leader_is_reached() {
         run(List.of(
                 new Case(Caller.HOST_CLIENT, Traffic.NONE, Victim.LEADER, Outage.CUT_FROM_CLIENTS, Further.LACKS_LOG)));
+    }
+
+    @Test
+    void a_frozen_member_does_not_keep_the_write_lock() {
+        run(List.of(new Case(Caller.NODE, Traffic.NONE, Victim.FOLLOWER, Outage.PAUSED, Further.UP_TO_DATE, true)));
     }
 
     @Test
@@ -117,7 +142,7 @@ class HealthyMajorityTest {
                 MemoryCaller caller = MemoryCaller.through(kind, cluster);
                 cluster.runFor(ofSeconds(2));
 
-                outage.strike(cluster, cluster.leader());
+                strike(cluster, outage, cluster.leader());
                 CompletableFuture<?> calls =
                         CompletableFuture.allOf(caller.propose("x"), caller.read(Consistency.LINEARIZABLE));
 
@@ -144,6 +169,10 @@ class HealthyMajorityTest {
         // A watch at a member uses no connection.
         cases.removeIf(
                 one -> !one.hasClient() && (one.traffic == Traffic.WATCH || one.outage == Outage.CUT_FROM_CLIENTS));
+        cases.addAll(cases.stream()
+                .filter(Case::canHaveTransaction)
+                .map(Case::withTransaction)
+                .toList());
         Pattern selected = Pattern.compile(System.getProperty("majority.cases", ""));
         cases.removeIf(one -> !selected.matcher(one.toString()).find());
         return cases;
@@ -187,19 +216,38 @@ class HealthyMajorityTest {
             if (one.traffic == Traffic.WATCH) {
                 caller.watch();
             }
+            BooleanSupplier isLocked =
+                    one.hasTransaction ? OpenTransaction.of(follower, cluster)::blocksWriters : () -> false;
             passInterval(cluster, caller, one.traffic);
 
-            one.outage.strike(cluster, one.victim == Victim.LEADER ? leader : follower);
+            strike(cluster, one.outage, one.victim == Victim.LEADER ? leader : follower);
             CompletableFuture<?> calls =
                     CompletableFuture.allOf(caller.propose("x"), caller.read(Consistency.LINEARIZABLE));
 
             Duration took = Duration.ZERO;
-            while (!calls.isDone() && took.compareTo(BOUND.multipliedBy(4)) < 0) {
+            while ((!calls.isDone() || isLocked.getAsBoolean()) && took.compareTo(BOUND.multipliedBy(4)) < 0) {
                 passInterval(cluster, caller, one.traffic);
                 took = took.plus(TRAFFIC_INTERVAL);
             }
             assertThat(calls).isNotCompletedExceptionally();
             return took;
+        }
+    }
+
+    /** Packet loss shows only by chance, so the bound applies once the victim no longer leads. */
+    private static void strike(MemoryCluster<?> cluster, Outage outage, MemoryServer victim) throws Exception {
+        MemoryServer other =
+                victim.id == cluster.leader().id ? cluster.followers().getFirst() : cluster.leader();
+        outage.strike(cluster, victim);
+        if (outage == Outage.LOSES_PACKETS) {
+            long endNanos = victim.nanoTime() + LOSS_BOUND.toNanos();
+            while (other.replica().leader() == victim.id || other.replica().leader() == 0) {
+                assertThat(victim.nanoTime())
+                        .as("the time until the leader is replaced")
+                        .isLessThan(endNanos);
+                CompletableFuture<?> unused = MemoryCaller.at(other).propose("x");
+                cluster.runFor(TRAFFIC_INTERVAL);
+            }
         }
     }
 

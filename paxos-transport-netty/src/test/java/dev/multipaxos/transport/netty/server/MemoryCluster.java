@@ -12,6 +12,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
 import java.util.function.BooleanSupplier;
 
 /** Servers, their clients, and the TCP connections between them. Time advances only while the test waits. */
@@ -29,6 +30,7 @@ final class MemoryCluster<S extends MemoryServer> implements AutoCloseable {
     private static final Duration START = Duration.ofMinutes(1);
     private static final int PACKET_BYTES = 1_460;
     private static final long LINK_QUEUE_NANOS = 250_000_000;
+    private static final long RETRANSMIT_NANOS_MIN = 200_000_000;
 
     final List<S> members;
 
@@ -40,6 +42,9 @@ final class MemoryCluster<S extends MemoryServer> implements AutoCloseable {
 
     /** Whether the network drops all packets, by the ids of their source and target. */
     final boolean[][] isCut = new boolean[SIZE_MAX + 1][SIZE_MAX + 1];
+
+    /** Decides which packets are lost. */
+    Random random = new Random(1);
 
     private final List<MemoryProcess> processes = new ArrayList<>();
     private final List<ManualClient> clients = new ArrayList<>();
@@ -74,14 +79,18 @@ final class MemoryCluster<S extends MemoryServer> implements AutoCloseable {
 
     /** Starts nodes, or hosts with one group, on a fast network, and waits until all of them know a leader. */
     static MemoryCluster<?> start(boolean hasHosts, Setup setup) throws Exception {
+        return start(hasHosts, setup, Duration.ZERO);
+    }
+
+    static MemoryCluster<?> start(boolean hasHosts, Setup setup, Duration roundTrip) throws Exception {
         if (!hasHosts) {
-            return ofNodes(setup, Duration.ZERO);
+            return ofNodes(setup, roundTrip);
         }
         List<MemoryHost> hosts = new ArrayList<>();
         for (int id = 1; id <= setup.size(); id++) {
             hosts.add(new MemoryHost(id, setup));
         }
-        MemoryCluster<MemoryHost> cluster = new MemoryCluster<>(hosts, Duration.ZERO);
+        MemoryCluster<MemoryHost> cluster = new MemoryCluster<>(hosts, roundTrip);
         HostRuntime first = hosts.get(0).runtime;
         cluster.await("the catalog", START, () -> first.catalog().hosts().size() == hosts.size());
         cluster.await(
@@ -222,6 +231,9 @@ final class MemoryCluster<S extends MemoryServer> implements AutoCloseable {
         private final MemorySocket target;
         private final ArrayDeque<Bytes> unsent = new ArrayDeque<>();
         private final ArrayDeque<Packet> inTransit = new ArrayDeque<>();
+        private int segmentPackets; // the first packets in transit, which arrive or are lost together
+        private int losses; // how often they were lost
+        private long retransmitNanos;
 
         Direction(Wire wire, MemoryProcess from, MemorySocket source, MemoryProcess to, MemorySocket target) {
             this.wire = wire;
@@ -255,11 +267,32 @@ final class MemoryCluster<S extends MemoryServer> implements AutoCloseable {
             return true;
         }
 
+        /** {@return whether the next packet is lost} As in TCP, it holds up the later ones, and the wait doubles. */
+        private boolean awaitsRetransmission() {
+            if (nowNanos < retransmitNanos) {
+                return true;
+            } else if (segmentPackets > 0 && losses == 0) {
+                segmentPackets--;
+                return false;
+            } else if (segmentPackets == 0) {
+                segmentPackets = (int) inTransit.stream()
+                        .takeWhile(packet -> packet.arrivalNanos <= nowNanos)
+                        .count();
+            }
+            if (random.nextDouble() < Math.max(from.outboundLoss, to.inboundLoss)) {
+                retransmitNanos = nowNanos + ((RETRANSMIT_NANOS_MIN + 2 * delayNanos) << losses++);
+                return true;
+            }
+            losses = 0;
+            segmentPackets--;
+            return false;
+        }
+
         void deliver() {
             if (wire.isSilent || isCut[from.id][to.id] || to.isPaused || !target.isRegistered()) {
                 return;
             }
-            while (!inTransit.isEmpty() && inTransit.element().arrivalNanos <= nowNanos) {
+            while (!inTransit.isEmpty() && inTransit.element().arrivalNanos <= nowNanos && !awaitsRetransmission()) {
                 target.receive(inTransit.remove().content);
             }
             if (!source.isOpen() && unsent.isEmpty() && inTransit.isEmpty()) {

@@ -3,6 +3,7 @@ package dev.multipaxos.transport.netty.server;
 import dev.multipaxos.Codec;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.HostListener;
+import dev.multipaxos.Slowdown;
 import dev.multipaxos.runtime.config.MemberOptions;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.HostRuntime;
@@ -36,6 +37,11 @@ final class MemoryHost extends MemoryServer {
         HostedGroup<CountingMachine, String, String> found = runtime.calls().find(TYPE, GROUP);
         HostedGroup.Open<CountingMachine, String, String> open = found == null ? null : found.running();
         return open == null ? null : open.node();
+    }
+
+    @Override
+    List<Slowdown> slowdowns() {
+        return runtime.catalogNode().status().peers().slowdowns();
     }
 
     @Override

@@ -10,11 +10,26 @@ import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.node.SteppedNode;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 
 /** A standalone node of a {@link MemoryCluster}. */
 final class MemoryMember extends MemoryServer {
     private static final class Witness extends CountingMachine implements Stateless {}
 
+    private final class PeerEvents implements NodeListener {
+        @Override
+        public void peerConnected(int peer) {
+            peerEvents.add("reached " + peer);
+        }
+
+        @Override
+        public void peerDisconnected(int peer) {
+            peerEvents.add("lost " + peer);
+        }
+    }
+
+    final List<String> peerEvents = new ArrayList<>();
     final CountingMachine machine;
     final SteppedNode<String, String> node;
     private boolean isWriting;
@@ -24,7 +39,7 @@ final class MemoryMember extends MemoryServer {
         machine = isWitness ? new Witness() : new CountingMachine();
         MemberOptions options = options(setup);
         node = SteppedNode.start(
-                new NodeSettings<>(options, new NodeListener() {}, machine, Codec.utf8(), Codec.utf8()), new Wiring() {
+                new NodeSettings<>(options, new PeerEvents(), machine, Codec.utf8(), Codec.utf8()), new Wiring() {
                     @Override
                     public TimeSource time() {
                         return MemoryMember.this;

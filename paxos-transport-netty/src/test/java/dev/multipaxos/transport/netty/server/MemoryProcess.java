@@ -15,6 +15,11 @@ class MemoryProcess {
     /** The rate of each link that leads to this process. */
     long inboundBytesPerSecond = Long.MAX_VALUE;
 
+    /** The shares of the packets from and to this process that the network loses. */
+    double outboundLoss;
+
+    double inboundLoss;
+
     MemoryProcess(int id, MemoryNetwork network) {
         this.id = id;
         this.network = network;

@@ -3,6 +3,7 @@ package dev.multipaxos.transport.netty.server;
 import static java.util.Objects.requireNonNull;
 
 import dev.multipaxos.Membership;
+import dev.multipaxos.Slowdown;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.config.MemberOptions;
@@ -17,6 +18,7 @@ import dev.multipaxos.transport.netty.io.Resolver;
 import dev.multipaxos.transport.netty.io.WriteQueue;
 import dev.multipaxos.util.OneLineLog;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -65,6 +67,11 @@ abstract class MemoryServer extends MemoryProcess implements Transport, TimeSour
 
     final GroupRuntime<String, String> group() {
         return requireNonNull(openGroup(), "the group is not open");
+    }
+
+    /** {@return what the process reports about the members} */
+    List<Slowdown> slowdowns() {
+        return group().status().peers().slowdowns();
     }
 
     final Replica replica() {

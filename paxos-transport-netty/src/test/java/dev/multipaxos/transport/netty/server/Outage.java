@@ -12,7 +12,19 @@ enum Outage {
     CANNOT_RECEIVE,
     HUNG_DISK,
     HUNG_APPLY,
-    HUNG_QUERY;
+    HUNG_QUERY,
+    LOSES_PACKETS;
+
+    /** The share of its packets that a member loses. */
+    static final double LOSS = 0.3;
+
+    /** {@return whether the other members get no response from the victim} */
+    boolean silences() {
+        return switch (this) {
+            case KILLED, PAUSED, CUT_FROM_MEMBERS, CANNOT_SEND, CANNOT_RECEIVE -> true;
+            case CUT_FROM_CLIENTS, HUNG_DISK, HUNG_APPLY, HUNG_QUERY, LOSES_PACKETS -> false;
+        };
+    }
 
     void strike(MemoryCluster<?> cluster, MemoryServer victim) {
         switch (this) {
@@ -28,6 +40,10 @@ enum Outage {
             case HUNG_DISK -> victim.isDiskHung = true;
             case HUNG_APPLY -> victim.hangInNextTask();
             case HUNG_QUERY -> victim.hangInQuery();
+            case LOSES_PACKETS -> {
+                victim.outboundLoss = LOSS;
+                victim.inboundLoss = LOSS;
+            }
         }
     }
 }
