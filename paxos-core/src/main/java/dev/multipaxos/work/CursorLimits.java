@@ -1,7 +1,7 @@
 package dev.multipaxos.work;
 
-import dev.multipaxos.core.RestoreGap;
 import dev.multipaxos.CursorStatus;
+import dev.multipaxos.core.RestoreGap;
 import dev.multipaxos.wire.PeerText;
 import java.util.Comparator;
 

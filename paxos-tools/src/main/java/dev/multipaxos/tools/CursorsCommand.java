@@ -1,6 +1,5 @@
 package dev.multipaxos.tools;
 
-import dev.multipaxos.work.CursorLimits;
 import dev.multipaxos.ChangeFeed;
 import dev.multipaxos.CursorStatus;
 import dev.multipaxos.bytes.Bytes;
@@ -8,6 +7,7 @@ import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.wire.Names;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.client.FeedRequest;
+import dev.multipaxos.work.CursorLimits;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;

@@ -1,6 +1,5 @@
 package dev.multipaxos.locks;
 
-import java.util.concurrent.CompletableFuture;
 import static dev.multipaxos.fixtures.Cluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -25,6 +24,7 @@ import dev.multipaxos.wire.locks.LockRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -30,7 +30,8 @@ import org.springframework.util.ReflectionUtils;
  * must replay its log before that, because those beans may call the cluster. All other events go through the {@link
  * ShutdownGate}. See decision 92. Thread-safe.
  */
-final class StartupEventBuffer implements ApplicationContextAware, BeanFactoryPostProcessor, SmartInitializingSingleton {
+final class StartupEventBuffer
+        implements ApplicationContextAware, BeanFactoryPostProcessor, SmartInitializingSingleton {
 
     /** This must not be a bean, or Spring counts it twice, and warns that each later bean has missed a processor. */
     private final class Processor implements InstantiationAwareBeanPostProcessor {

@@ -1,7 +1,5 @@
 package dev.multipaxos.spring;
 
-import org.assertj.core.api.InstanceOfAssertFactories;
-import org.springframework.beans.factory.support.AbstractBeanFactory;
 import static dev.multipaxos.spring.Applications.WAIT;
 import static dev.multipaxos.spring.Applications.node;
 import static dev.multipaxos.spring.Applications.oneMember;
@@ -24,12 +22,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.support.AbstractBeanFactory;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationEventPublisher;

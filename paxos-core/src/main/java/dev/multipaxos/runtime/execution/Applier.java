@@ -59,20 +59,24 @@ public final class Applier implements Job {
     private record Read(long slot, ReadTask read, BooleanSupplier mayRespond) implements Task {
         @Override
         public void run(Applier apply) {
-            if (slot <= apply.executed) {
+            if (!awaitsSlot(apply)) {
                 apply.runOrDefer(this);
-            } else {
-                apply.await(this);
             }
         }
 
         @Override
         public boolean setAside(Applier apply) {
-            if (slot <= apply.executed) {
+            if (!awaitsSlot(apply)) {
                 apply.defer(this);
-            } else {
-                apply.await(this);
             }
+            return true;
+        }
+
+        private boolean awaitsSlot(Applier apply) {
+            if (slot <= apply.executed) {
+                return false;
+            }
+            apply.await(this);
             return true;
         }
     }

@@ -29,6 +29,8 @@ class HealthyMajorityTest {
     private static final Duration BOUND = ofSeconds(3);
     private static final Duration LOSS_BOUND = ofSeconds(15);
     private static final Duration TRAFFIC_INTERVAL = ofMillis(50);
+    private static final Duration QUERY_TIME = ofMillis(20);
+    private static final int BACKLOG = 500;
     private static final int SAMPLE_SIZE = 40;
 
     enum Caller {
@@ -38,11 +40,12 @@ class HealthyMajorityTest {
         HOST_CLIENT
     }
 
-    /** The caller's other calls. */
+    /** The caller's other calls. With {@code BACKLOG_OF_READS}, another client has seconds of reads pending. */
     enum Traffic {
         NONE,
         LOCAL_READS,
         LINEARIZABLE_READS,
+        BACKLOG_OF_READS,
         WATCH
     }
 
@@ -109,6 +112,12 @@ class HealthyMajorityTest {
     void a_read_does_not_stay_with_a_lagging_host_once_the_leader_is_reached() {
         run(List.of(
                 new Case(Caller.HOST_CLIENT, Traffic.NONE, Victim.LEADER, Outage.CUT_FROM_CLIENTS, Further.LACKS_LOG)));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void the_reads_of_another_client_do_not_delay_a_caller(Caller caller) {
+        run(List.of(new Case(caller, Traffic.BACKLOG_OF_READS, Victim.FOLLOWER, Outage.PAUSED, Further.UP_TO_DATE)));
     }
 
     @Test
@@ -215,6 +224,8 @@ class HealthyMajorityTest {
             cluster.await("the first command", ofSeconds(10), caller.propose("x")::isDone);
             if (one.traffic == Traffic.WATCH) {
                 caller.watch();
+            } else if (one.traffic == Traffic.BACKLOG_OF_READS) {
+                addBacklogOfReads(cluster, hasHosts);
             }
             BooleanSupplier isLocked =
                     one.hasTransaction ? OpenTransaction.of(follower, cluster)::blocksWriters : () -> false;
@@ -249,6 +260,20 @@ class HealthyMajorityTest {
                 cluster.runFor(TRAFFIC_INTERVAL);
             }
         }
+    }
+
+    /** The other client sends its reads again to whichever member leads. */
+    private static void addBacklogOfReads(MemoryCluster<?> cluster, boolean hasHosts) throws Exception {
+        for (MemoryServer member : cluster.members) {
+            member.applyNanos = Math.max(member.applyNanos, QUERY_TIME.toNanos());
+        }
+        MemoryCaller job = MemoryCaller.through(
+                hasHosts ? ManualClient.Kind.HOST_CLIENT : ManualClient.Kind.PAXOS_CLIENT, cluster);
+        List<CompletableFuture<?>> reads = new ArrayList<>();
+        while (reads.size() < BACKLOG) {
+            reads.add(job.read(Consistency.LINEARIZABLE));
+        }
+        cluster.await("the first of the reads", ofSeconds(10), reads.getFirst()::isDone);
     }
 
     private static void passInterval(MemoryCluster<?> cluster, MemoryCaller caller, Traffic traffic) throws Exception {
