@@ -42,52 +42,6 @@ public record GroupStatus(
         int replicas,
         int wantedReplicas) {
 
-    /**
-     * Creates the status of a group that has the wanted number of replicas.
-     *
-     * @param name the group's name
-     * @param type the name of the group's type
-     * @param state the group's state on this host
-     * @param hosts the ids of the hosts that run the group
-     * @param moving whether the group is moving between hosts
-     * @param leader the host that leads the group, or 0
-     * @param leaderless how long the group has run here without a known leader
-     * @param chosenUpTo the last slot of the chosen prefix on this host
-     * @param behindSlots the number of slots that are known to be chosen but are not yet applied here
-     * @param slotsPerSecond the number of slots chosen in the last second
-     * @param executing how long the state machine has been busy without finishing a command
-     * @param failure the error that stopped the group, or null
-     */
-    public GroupStatus(
-            String name,
-            String type,
-            State state,
-            List<Integer> hosts,
-            boolean moving,
-            int leader,
-            Duration leaderless,
-            long chosenUpTo,
-            long behindSlots,
-            long slotsPerSecond,
-            Duration executing,
-            @Nullable Throwable failure) {
-        this(
-                name,
-                type,
-                state,
-                hosts,
-                moving,
-                leader,
-                leaderless,
-                chosenUpTo,
-                behindSlots,
-                slotsPerSecond,
-                executing,
-                failure,
-                hosts.size(),
-                hosts.size());
-    }
-
     /** {@return {@link #failure} without its cause, which may quote a command} Jackson serialises this property. */
     public @Nullable Throwable getFailure() {
         return ApplicationFailure.withoutCause(failure);

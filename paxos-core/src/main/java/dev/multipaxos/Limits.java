@@ -80,14 +80,6 @@ public record Limits(
     private static final long MEMORY_BYTES_DEFAULT = 256L << 20;
 
     /**
-     * Creates limits from positional arguments.
-     *
-     * @deprecated start with {@link #defaults} and use the {@code with} methods
-     */
-    @Deprecated(since = "0.1")
-    public Limits {}
-
-    /**
      * {@return the default limits} Only {@code memoryBytes} depends on the environment. Its default is 256 MiB, or half
      * of the heap if the heap is smaller than 512 MiB. The default is never less than 120 MiB, which is the minimum
      * that the default maximum frame size requires.

@@ -30,11 +30,9 @@ public record Membership(List<Member> members, int phase1, int phase2) {
     public static final int MEMBERS_MAX = 64;
 
     /**
-     * Creates a membership from positional arguments. The list may be in any order.
-     *
-     * @deprecated use {@link #of}, and {@link #withQuorums} for quorums other than majorities
+     * Creates a membership from a list in any order. Prefer {@link #of} and {@link #withQuorums}, because this
+     * constructor may gain components.
      */
-    @Deprecated(since = "0.1")
     public Membership {
         List<Member> sorted = new ArrayList<>(members);
         sorted.sort(Comparator.comparingInt(Member::id));
@@ -139,19 +137,6 @@ public record Membership(List<Member> members, int phase1, int phase2) {
         members.forEach(member -> zones.add(member.zone()));
         zones.remove("");
         return Collections.unmodifiableSet(zones);
-    }
-
-    /**
-     * Sets flexible quorums.
-     *
-     * @param phase1 the number of members that elect a leader
-     * @param phase2 the number of members that choose a value
-     * @return the membership with these quorums
-     * @deprecated renamed to {@link #withQuorums}, for consistency with the other settings
-     */
-    @Deprecated(since = "0.1")
-    public Membership quorums(int phase1, int phase2) {
-        return new Membership(members, phase1, phase2);
     }
 
     /**

@@ -118,18 +118,7 @@ public interface NodeListener {
      *
      * @param what a human-readable description of the affected members and slots, with advice
      */
-    default void divergenceDetected(String what) {
-        copiesDiffer(what);
-    }
-
-    /**
-     * Called by the default implementation of {@link #divergenceDetected}.
-     *
-     * @param what a human-readable description of the divergence
-     * @deprecated override {@link #divergenceDetected}
-     */
-    @Deprecated(since = "0.1")
-    default void copiesDiffer(String what) {}
+    default void divergenceDetected(String what) {}
 
     /**
      * Called when the node has stopped permanently because its storage failed, an invariant was violated, or the state

@@ -455,68 +455,6 @@ public final class NodeStatus extends NodeStatusProperties {
                 from.ephemeralStorage);
     }
 
-    /**
-     * Creates a status from the values that {@link NodeStatusBuilder} describes.
-     *
-     * @deprecated use {@link #builder}, which has named values with defaults
-     */
-    @Deprecated(since = "0.1")
-    public NodeStatus(
-            int node,
-            int group,
-            Role role,
-            int leader,
-            Ballot ballot,
-            long chosenUpTo,
-            long executedSlot,
-            long clearedUpTo,
-            boolean rebuilding,
-            long snapshotSlot,
-            @Nullable Instant snapshotTime,
-            long durablePosition,
-            DiskSpace disk,
-            boolean readsPastCache,
-            int pendingCalls,
-            long pendingBytes,
-            long memoryBytes,
-            int sessions,
-            List<SnapshotTransfer> transfers,
-            List<Integer> connected,
-            long framesDropped,
-            int port,
-            long storageId,
-            long bootCount,
-            List<Integer> awaitedFounders,
-            @Nullable Throwable failure) {
-        this(builder()
-                .node(node)
-                .group(group)
-                .role(role)
-                .leader(leader)
-                .ballot(ballot)
-                .chosenUpTo(chosenUpTo)
-                .executedSlot(executedSlot)
-                .clearedUpTo(clearedUpTo)
-                .rebuilding(rebuilding)
-                .snapshotSlot(snapshotSlot)
-                .snapshotTime(snapshotTime)
-                .durablePosition(durablePosition)
-                .disk(disk)
-                .readsPastCache(readsPastCache)
-                .pendingCalls(pendingCalls)
-                .pendingBytes(pendingBytes)
-                .memoryBytes(memoryBytes)
-                .sessions(sessions)
-                .transfers(transfers)
-                .connected(connected)
-                .framesDropped(framesDropped)
-                .port(port)
-                .storageId(storageId)
-                .bootCount(bootCount)
-                .awaitedFounders(awaitedFounders)
-                .failure(failure));
-    }
-
     /** {@return a builder for tests; by default it describes an idle node that knows no leader} */
     public static NodeStatusBuilder builder() {
         return new NodeStatusBuilder();

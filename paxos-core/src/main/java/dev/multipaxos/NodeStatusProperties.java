@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * stable. This class is public only because, on the module path, those libraries cannot call the methods of a
  * non-public class. Application code should use the accessors of {@link NodeStatus}.
  */
-public abstract sealed class NodeStatusProperties extends FlatNodeStatus permits NodeStatus {
+public abstract sealed class NodeStatusProperties permits NodeStatus {
 
     NodeStatusProperties() {}
 
@@ -27,6 +27,18 @@ public abstract sealed class NodeStatusProperties extends FlatNodeStatus permits
     abstract int port();
 
     abstract @Nullable Throwable failure();
+
+    abstract NodeStatus.Log log();
+
+    abstract NodeStatus.Snapshots snapshot();
+
+    abstract NodeStatus.Storage storage();
+
+    abstract NodeStatus.Load load();
+
+    abstract NodeStatus.Peers peers();
+
+    abstract NodeStatus.Members membership();
 
     /** {@return {@code node()}} */
     public int getNode() {

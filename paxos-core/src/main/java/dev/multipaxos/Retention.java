@@ -5,7 +5,7 @@ import java.util.List;
 
 /**
  * Controls how much of the journal (write-ahead log) a node retains and when it takes snapshots. Members can use
- * different settings. Use the {@code with} methods to change a setting. {@link PaxosNode.Builder#start} validates all
+ * different settings. Start with {@link #defaults} and use the {@code with} methods, because the constructor may gain components. {@link PaxosNode.Builder#start} validates all
  * settings together.
  *
  * <p>These settings apply to the disk. {@link Limits#retainedBytes} limits the log that is kept in memory.
@@ -20,46 +20,14 @@ import java.util.List;
  * @param transferBytesPerSecond the total rate at which snapshots are sent to members and backups. At least 1 KiB/s,
  *     default 64 MiB/s. A higher rate lets the receiving member recover sooner, but leaves less network and disk
  *     bandwidth for other work
- * @param unprovedBytes the additional amount of journal, in bytes, that is retained as a fallback while snapshots are
+ * @param unverifiedSnapshotLogBytes the additional amount of journal, in bytes, that is retained as a fallback while snapshots are
  *     unverified. A snapshot is verified when a restart of the node shows that {@link StateMachine#restore} can read
  *     the output of {@link Snapshot#writeTo}. Default 3 GiB. A larger value allows more time to detect unreadable
  *     snapshots, but uses more disk space. With 0, every snapshot is trusted immediately
  */
-public record Retention(long snapshotEveryBytes, long keepBytes, long transferBytesPerSecond, long unprovedBytes) {
+public record Retention(long snapshotEveryBytes, long keepBytes, long transferBytesPerSecond, long unverifiedSnapshotLogBytes) {
 
     private static final long MAX = 1L << 50;
-    private static final int UNVERIFIED_FACTOR = 16;
-
-    /**
-     * Creates the settings from positional arguments.
-     *
-     * @deprecated start with {@link #defaults} and use the {@code with} methods
-     */
-    @Deprecated(since = "0.1")
-    public Retention {}
-
-    /**
-     * Creates the settings from positional arguments, with {@code unprovedBytes} set to 16 times the sum of {@code
-     * snapshotEveryBytes} and {@code keepBytes}.
-     *
-     * @param snapshotEveryBytes the growth of the journal between snapshots, in bytes
-     * @param keepBytes the minimum bytes of journal to retain
-     * @param transferBytesPerSecond the rate of snapshot transfers
-     * @deprecated start with {@link #defaults} and use the {@code with} methods, which leave {@code unprovedBytes} at 3
-     *     GiB unless it is set explicitly
-     */
-    @Deprecated(since = "0.1")
-    public Retention(long snapshotEveryBytes, long keepBytes, long transferBytesPerSecond) {
-        this(
-                snapshotEveryBytes,
-                keepBytes,
-                transferBytesPerSecond,
-                Math.max(
-                        0,
-                        Math.min(
-                                MAX,
-                                UNVERIFIED_FACTOR * (Math.min(MAX, snapshotEveryBytes) + Math.min(MAX, keepBytes)))));
-    }
 
     /**
      * {@return the default settings} With these settings, a node takes a snapshot after every 128 MiB of journal,
@@ -67,7 +35,7 @@ public record Retention(long snapshotEveryBytes, long keepBytes, long transferBy
      * verified a snapshot by restoring it.
      */
     public static Retention defaults() {
-        return new Retention(128L << 20, 64L << 20, 64L << 20);
+        return new Retention(128L << 20, 64L << 20, 64L << 20, 3L << 30);
     }
 
     /**
@@ -77,7 +45,7 @@ public record Retention(long snapshotEveryBytes, long keepBytes, long transferBy
      *     only. Note that {@code 4 << 30} overflows to 0; write {@code 4L << 30}
      */
     public Retention withSnapshotEveryBytes(long snapshotEveryBytes) {
-        return new Retention(snapshotEveryBytes, keepBytes, transferBytesPerSecond, unprovedBytes);
+        return new Retention(snapshotEveryBytes, keepBytes, transferBytesPerSecond, unverifiedSnapshotLogBytes);
     }
 
     /**
@@ -86,7 +54,7 @@ public record Retention(long snapshotEveryBytes, long keepBytes, long transferBy
      * @param keepBytes the size, in bytes
      */
     public Retention withKeepBytes(long keepBytes) {
-        return new Retention(snapshotEveryBytes, keepBytes, transferBytesPerSecond, unprovedBytes);
+        return new Retention(snapshotEveryBytes, keepBytes, transferBytesPerSecond, unverifiedSnapshotLogBytes);
     }
 
     /**
@@ -95,44 +63,16 @@ public record Retention(long snapshotEveryBytes, long keepBytes, long transferBy
      * @param transferBytesPerSecond the rate, in bytes per second
      */
     public Retention withTransferBytesPerSecond(long transferBytesPerSecond) {
-        return new Retention(snapshotEveryBytes, keepBytes, transferBytesPerSecond, unprovedBytes);
+        return new Retention(snapshotEveryBytes, keepBytes, transferBytesPerSecond, unverifiedSnapshotLogBytes);
     }
 
     /**
      * Sets how much additional journal is retained until the node has verified a snapshot by restoring it.
      *
-     * @param unprovedBytes the size, in bytes, or 0 to trust every snapshot immediately
+     * @param unverifiedSnapshotLogBytes the size, in bytes, or 0 to trust every snapshot immediately
      */
-    public Retention withUnverifiedSnapshotLogBytes(long unprovedBytes) {
-        return new Retention(snapshotEveryBytes, keepBytes, transferBytesPerSecond, unprovedBytes);
-    }
-
-    /**
-     * Sets the additional bytes of journal that are retained until a snapshot has been restored.
-     *
-     * @param unprovedBytes the new value
-     * @deprecated use {@link #withUnverifiedSnapshotLogBytes}
-     */
-    @Deprecated(since = "0.1")
-    @SuppressWarnings("InlineMeSuggester") // The library does not depend on Error Prone's annotations.
-    public Retention withUnprovedBytes(long unprovedBytes) {
-        return withUnverifiedSnapshotLogBytes(unprovedBytes);
-    }
-
-    /** {@return the additional bytes of journal that are retained until a snapshot has been restored} */
-    public long unverifiedSnapshotLogBytes() {
-        return unprovedBytes;
-    }
-
-    /**
-     * {@return the additional bytes of journal that are retained until a snapshot has been restored}
-     *
-     * @deprecated use {@link #unverifiedSnapshotLogBytes}
-     */
-    @Deprecated(since = "0.1")
-    @Override
-    public long unprovedBytes() {
-        return unprovedBytes;
+    public Retention withUnverifiedSnapshotLogBytes(long unverifiedSnapshotLogBytes) {
+        return new Retention(snapshotEveryBytes, keepBytes, transferBytesPerSecond, unverifiedSnapshotLogBytes);
     }
 
     /**
@@ -145,16 +85,8 @@ public record Retention(long snapshotEveryBytes, long keepBytes, long transferBy
         range(problems, "snapshotEveryBytes", snapshotEveryBytes, 0);
         range(problems, "keepBytes", keepBytes, 0);
         range(problems, "transferBytesPerSecond", transferBytesPerSecond, 1_024);
-        range(problems, "unverifiedSnapshotLogBytes", unprovedBytes, 0);
+        range(problems, "unverifiedSnapshotLogBytes", unverifiedSnapshotLogBytes, 0);
         return problems;
-    }
-
-    /** {@return the settings, each under the name of its current accessor} */
-    @Override
-    public String toString() {
-        return "Retention[snapshotEveryBytes=" + snapshotEveryBytes + ", keepBytes=" + keepBytes
-                + ", transferBytesPerSecond=" + transferBytesPerSecond + ", unverifiedSnapshotLogBytes=" + unprovedBytes
-                + "]";
     }
 
     private static void range(List<String> problems, String name, long value, long min) {

@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The intervals and timeouts of a node. Members can use different values, although that is rarely useful. Use the
- * {@code with} methods to change a setting. {@link PaxosNode.Builder#start} validates all settings together.
+ * The intervals and timeouts of a node. Members can use different values, although that is rarely useful. Start with
+ * {@link #defaults} and use the {@code with} methods, because the constructor may gain components. {@link PaxosNode.Builder#start} validates all settings together.
  *
  * @param tick the interval at which the protocol's clock advances; the other durations are rounded up to whole ticks.
  *     The range is 1 ms to 1 s, and the default is 10 ms. A shorter tick wakes a busy node more often, and a
@@ -14,7 +14,7 @@ import java.util.List;
  * @param heartbeat the interval between the heartbeats of an idle leader. A lost message is also resent after this
  *     interval. The range is one tick to 1 minute, and the default is 50 ms. A shorter interval causes more messages,
  *     and a longer interval delays retransmission
- * @param election the election timeout T. A follower starts an election when it has not heard from a leader for a
+ * @param electionTimeout the election timeout T. A follower starts an election when it has not heard from a leader for a
  *     random time in [T, 2T). The timeout must be between 4 × {@code heartbeat} and 10 minutes, and the default is 250
  *     ms. A shorter timeout speeds up failover. However, a machine stall or a garbage collection pause that lasts as
  *     long as the timeout causes a needless election. During repeated elections, T grows up to eightfold and later
@@ -23,13 +23,13 @@ import java.util.List;
  *     timeout, more requests end without a result. With a longer timeout, more requests wait while there is no leader
  * @param lease the duration of the lease that the leader requests with every heartbeat. The leader needs a lease to
  *     serve {@link Consistency#LEASE} reads locally. Zero (the default) disables leases. Any other value must be
- *     between 2 × {@code heartbeat} and {@code election}. The usual choice is {@code election}; a lease of that length
+ *     between 2 × {@code heartbeat} and {@code electionTimeout}. The usual choice is {@code electionTimeout}; a lease of that length
  *     does not slow down failover. Use the same value on every member, because no member grants a lease that is longer
  *     than its own setting. After startup, a member takes no part in elections for this duration. If the member might
  *     have granted longer leases before the restart, it waits for the duration of those leases instead. See
  *     {@link #LEASE_MARGIN} and {@link Consistency#LEASE} for the clock requirements
  */
-public record Timing(Duration tick, Duration heartbeat, Duration election, Duration callDeadline, Duration lease) {
+public record Timing(Duration tick, Duration heartbeat, Duration electionTimeout, Duration callDeadline, Duration lease) {
 
     /**
      * A clock drift that is harmless to leases: a difference of 1% between the rates of two members' clocks. Leases
@@ -51,14 +51,6 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
      * state and must be the same on every member, so it is not configurable.
      */
     public static final Duration SESSION_TIMEOUT = Duration.ofSeconds(60);
-
-    /**
-     * Creates the settings from positional arguments.
-     *
-     * @deprecated start with {@link #defaults} and use the {@code with} methods
-     */
-    @Deprecated(since = "0.1")
-    public Timing {}
 
     /**
      * {@return the default settings, which are safe on most networks} The tick is 10 ms, the heartbeat interval 50 ms,
@@ -87,7 +79,7 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
      * @param tick the interval
      */
     public Timing withTick(Duration tick) {
-        return new Timing(tick, heartbeat, election, callDeadline, lease);
+        return new Timing(tick, heartbeat, electionTimeout, callDeadline, lease);
     }
 
     /**
@@ -96,44 +88,16 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
      * @param heartbeat the interval
      */
     public Timing withHeartbeat(Duration heartbeat) {
-        return new Timing(tick, heartbeat, election, callDeadline, lease);
+        return new Timing(tick, heartbeat, electionTimeout, callDeadline, lease);
     }
 
     /**
      * Sets the election timeout.
      *
-     * @param election the timeout
+     * @param electionTimeout the timeout
      */
-    public Timing withElectionTimeout(Duration election) {
-        return new Timing(tick, heartbeat, election, callDeadline, lease);
-    }
-
-    /**
-     * Sets the election timeout.
-     *
-     * @param election the new value
-     * @deprecated use {@link #withElectionTimeout}
-     */
-    @Deprecated(since = "0.1")
-    @SuppressWarnings("InlineMeSuggester") // The library does not depend on Error Prone's annotations.
-    public Timing withElection(Duration election) {
-        return withElectionTimeout(election);
-    }
-
-    /** {@return the election timeout} */
-    public Duration electionTimeout() {
-        return election;
-    }
-
-    /**
-     * {@return the election timeout}
-     *
-     * @deprecated use {@link #electionTimeout}
-     */
-    @Deprecated(since = "0.1")
-    @Override
-    public Duration election() {
-        return election;
+    public Timing withElectionTimeout(Duration electionTimeout) {
+        return new Timing(tick, heartbeat, electionTimeout, callDeadline, lease);
     }
 
     /**
@@ -142,7 +106,7 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
      * @param callDeadline the timeout
      */
     public Timing withCallDeadline(Duration callDeadline) {
-        return new Timing(tick, heartbeat, election, callDeadline, lease);
+        return new Timing(tick, heartbeat, electionTimeout, callDeadline, lease);
     }
 
     /**
@@ -151,7 +115,7 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
      * @param lease the duration, or zero to disable leases
      */
     public Timing withLease(Duration lease) {
-        return new Timing(tick, heartbeat, election, callDeadline, lease);
+        return new Timing(tick, heartbeat, electionTimeout, callDeadline, lease);
     }
 
     /**
@@ -168,7 +132,7 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
 
     /** {@return the election timeout in ticks, rounded up} */
     public int electionTicks() {
-        return ticks(election);
+        return ticks(electionTimeout);
     }
 
     private int ticks(Duration time) {
@@ -185,27 +149,20 @@ public record Timing(Duration tick, Duration heartbeat, Duration election, Durat
         List<String> problems = new ArrayList<>();
         range(problems, "tick", tick, Duration.ofMillis(1), Duration.ofSeconds(1));
         range(problems, "heartbeat", heartbeat, Duration.ofMillis(1), Duration.ofMinutes(1));
-        range(problems, "electionTimeout", election, Duration.ofMillis(1), Duration.ofMinutes(10));
+        range(problems, "electionTimeout", electionTimeout, Duration.ofMillis(1), Duration.ofMinutes(10));
         range(problems, "callDeadline", callDeadline, Duration.ofMillis(1), Duration.ofDays(1));
         if (heartbeat.compareTo(tick) < 0) {
             problems.add("heartbeat " + millis(heartbeat) + " must be at least one tick (" + millis(tick) + ")");
         }
-        if (election.compareTo(heartbeat.multipliedBy(4)) < 0) {
-            problems.add("electionTimeout " + millis(election) + " must be at least 4 × heartbeat (" + millis(heartbeat)
+        if (electionTimeout.compareTo(heartbeat.multipliedBy(4)) < 0) {
+            problems.add("electionTimeout " + millis(electionTimeout) + " must be at least 4 × heartbeat (" + millis(heartbeat)
                     + ")");
         }
-        if (!lease.isZero() && (lease.compareTo(heartbeat.multipliedBy(2)) < 0 || lease.compareTo(election) > 0)) {
+        if (!lease.isZero() && (lease.compareTo(heartbeat.multipliedBy(2)) < 0 || lease.compareTo(electionTimeout) > 0)) {
             problems.add("lease " + millis(lease) + " must be zero, or at least 2 × heartbeat (" + millis(heartbeat)
-                    + ") and at most election (" + millis(election) + ")");
+                    + ") and at most electionTimeout (" + millis(electionTimeout) + ")");
         }
         return problems;
-    }
-
-    /** {@return the settings, each under the name of its current accessor} */
-    @Override
-    public String toString() {
-        return "Timing[tick=" + tick + ", heartbeat=" + heartbeat + ", electionTimeout=" + election + ", callDeadline="
-                + callDeadline + ", lease=" + lease + "]";
     }
 
     private static void range(List<String> problems, String name, Duration value, Duration min, Duration max) {

@@ -37,7 +37,6 @@ class SettingsTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // Tests the deprecated constructors.
     void every_constructor_parameter_has_an_equivalent_with_method() {
         Duration millis = Duration.ofMillis(1);
         assertThat(Timing.defaults()
@@ -66,12 +65,11 @@ class SettingsTest {
                         .withKeepBytes(2)
                         .withTransferBytesPerSecond(3)
                         .withUnverifiedSnapshotLogBytes(48))
-                .isEqualTo(new Retention(1, 2, 3, 48))
-                .isEqualTo(new Retention(1, 2, 3));
+                .isEqualTo(new Retention(1, 2, 3, 48));
         List<Member> members = List.of(new Member(1, "a:1"), new Member(2, "b:2"));
         assertThat(Membership.of(members).withQuorums(2, 1))
                 .isEqualTo(new Membership(members, 2, 1))
-                .isEqualTo(Membership.of("2=b:2", "1=a:1").quorums(2, 1));
+                .isEqualTo(Membership.of("2=b:2", "1=a:1").withQuorums(2, 1));
     }
 
     @Test
@@ -88,7 +86,7 @@ class SettingsTest {
         for (long millis : new long[] {-1, 1, 99, 251}) {
             assertThat(Timing.defaults().withLease(Duration.ofMillis(millis)).problems())
                     .containsExactly("lease " + millis
-                            + " ms must be zero, or at least 2 × heartbeat (50 ms) and at most election (250 ms)");
+                            + " ms must be zero, or at least 2 × heartbeat (50 ms) and at most electionTimeout (250 ms)");
         }
         for (long millis : new long[] {0, 100, 250}) {
             assertThat(Timing.defaults().withLease(Duration.ofMillis(millis)).problems())

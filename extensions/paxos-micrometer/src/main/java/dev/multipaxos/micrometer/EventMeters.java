@@ -24,7 +24,6 @@ final class EventMeters implements NodeMeter {
     private final DistributionSummary batchCommands;
     private final DistributionSummary batchBytes;
     private final Timer fsync;
-    private final Timer deprecatedFsync;
     private final Timer snapshot;
     private final DistributionSummary snapshotBytes;
     private final Counter leaderChanges;
@@ -45,7 +44,6 @@ final class EventMeters implements NodeMeter {
         this.batchCommands = meterSet.sizes("paxos.batch.commands", null, "Number of commands per slot");
         this.batchBytes = meterSet.sizes("paxos.batch.size", "bytes", "Total size of the commands per slot");
         this.fsync = meterSet.timer("paxos.journal.fsync", "Latency of journal fsync calls", Tags.empty());
-        this.deprecatedFsync = meterSet.timer("paxos.force", "Deprecated name of paxos.journal.fsync", Tags.empty());
         this.snapshot = meterSet.timer("paxos.snapshot", "Time to write a snapshot", Tags.empty());
         this.snapshotBytes = meterSet.sizes("paxos.snapshot.size", "bytes", "Size of the snapshots written");
         this.leaderChanges = meterSet.counter(
@@ -91,7 +89,6 @@ final class EventMeters implements NodeMeter {
     @Override
     public void journalForced(long nanos) {
         fsync.record(nanos, TimeUnit.NANOSECONDS);
-        deprecatedFsync.record(nanos, TimeUnit.NANOSECONDS);
     }
 
     @Override

@@ -175,12 +175,6 @@ final class StatusGauges {
                     "1 for the current level of free disk space",
                     Tags.of("level", MeterSet.tagValue(level)),
                     s -> is(s.storage().disk().level() == level));
-            gauge(
-                    "paxos.disk.room",
-                    null,
-                    "Deprecated name of paxos.disk.space.level",
-                    Tags.of("level", MeterSet.tagValue(level)),
-                    s -> is(s.storage().disk().level() == level));
         }
         gauge(
                 "paxos.disk.usable",
@@ -226,11 +220,6 @@ final class StatusGauges {
                 "paxos.calls.pending",
                 null,
                 "Number of pending requests on this node, including those of remote clients",
-                s -> s.load().pendingCalls());
-        gauge(
-                "paxos.calls.waiting",
-                null,
-                "Deprecated name of paxos.calls.pending",
                 s -> s.load().pendingCalls());
         gauge(
                 "paxos.calls.max",

@@ -29,13 +29,12 @@ import org.junit.jupiter.api.Timeout;
 
 /**
  * Checks that the guide's metrics page has exactly one row for each metric, and that the row gives the metric's
- * Micrometer name, Prometheus name and tags. The rows of deprecated metrics are on the page on previews instead.
+ * Micrometer name, Prometheus name and tags.
  */
 @Timeout(120)
 class MetricsPageTest {
 
     private static final Path PAGE = Path.of("../../docs/guide/metrics.md");
-    private static final Path PREVIEWS = PAGE.resolveSibling("previews.md");
 
     /** The fields that JFR adds to every event. */
     private static final Set<String> BUILT_IN_FIELDS = Set.of("startTime", "duration", "eventThread", "stackTrace");
@@ -61,19 +60,13 @@ class MetricsPageTest {
                 assertThat(exported).contains("# TYPE " + prometheus + " ");
                 measured.add(id.getName() + " " + prometheus + " " + tags);
             }
-            List<String> deprecated = metrics(PREVIEWS);
-            assertThat(deprecated)
-                    .map(row -> row.substring(0, row.indexOf(' ')))
-                    .containsExactlyInAnyOrder("paxos.force", "paxos.disk.room", "paxos.calls.waiting");
-            List<String> listed = new ArrayList<>(metrics(PAGE));
-            listed.addAll(deprecated);
-            assertThat(listed).containsExactlyInAnyOrderElementsOf(measured);
+            assertThat(metrics()).containsExactlyInAnyOrderElementsOf(measured);
         }
     }
 
     /** {@return the Micrometer name, the Prometheus name and the tags of each metric that has a row on the page} */
-    private static List<String> metrics(Path page) throws IOException {
-        return Files.readAllLines(page).stream()
+    private static List<String> metrics() throws IOException {
+        return Files.readAllLines(PAGE).stream()
                 .filter(line -> line.startsWith("| `paxos."))
                 .map(line -> line.replace("`", "").split(" *\\| *", -1))
                 .map(cells -> cells[1].replace("<br>", " ") + " " + cells[2])

@@ -59,7 +59,6 @@ class PaxosMetricsTest {
                     .isEqualTo(1);
             assertThat(registry.get("paxos.snapshot").timer().count()).isEqualTo(1);
             assertThat(registry.get("paxos.journal.fsync").timer().count()).isPositive();
-            assertThat(registry.get("paxos.force").timer().count()).isPositive();
             assertThat(registry.get("paxos.apply").timer().count()).isPositive();
             assertThat(value("paxos.role", "role", "leader")).isEqualTo(1);
             assertThat(value("paxos.role", "role", "follower")).isZero();
@@ -83,7 +82,6 @@ class PaxosMetricsTest {
             Cluster.await(() -> value("paxos.ready") == 0);
             assertThat(value("paxos.problem", "reason", "disk_full")).isEqualTo(1);
             assertThat(value("paxos.disk.space.level", "level", "full")).isEqualTo(1);
-            assertThat(value("paxos.disk.room", "level", "full")).isEqualTo(1);
             assertThat(value("paxos.disk.usable")).isEqualTo(5);
         }
     }

@@ -21,8 +21,8 @@ import tools.jackson.databind.ObjectMapper;
  */
 class StatusJsonTest {
 
-    /** The earlier definition of {@code NodeStatus}, which was a record. */
-    record Earlier(
+    /** The properties that the JSON of a {@code NodeStatus} has. */
+    record Flat(
             int node,
             int group,
             NodeStatus.Role role,
@@ -53,39 +53,12 @@ class StatusJsonTest {
     private final ObjectMapper mapper = new ObjectMapper();
 
     @Test
-    @SuppressWarnings("deprecation") // Calls the constructor of the earlier record.
-    void a_node_status_gives_the_same_json_as_the_record_class_of_an_earlier_version() {
+    void a_node_status_is_serialised_as_a_flat_object() {
         Ballot ballot = new Ballot(4, 3);
         Instant time = Instant.ofEpochSecond(9);
         List<SnapshotTransfer> transfers = List.of(new SnapshotTransfer(1, 2, 3, 4, 5));
-        NodeStatus status = new NodeStatus(
-                1,
-                2,
-                NodeStatus.Role.FOLLOWER,
-                3,
-                ballot,
-                7,
-                6,
-                5,
-                true,
-                8,
-                time,
-                10,
-                DiskSpace.PLENTY,
-                false,
-                11,
-                12,
-                13,
-                14,
-                transfers,
-                List.of(15),
-                16,
-                17,
-                18,
-                19,
-                List.of(20),
-                null);
-        Earlier earlier = new Earlier(
+        NodeStatus status = NodeStatus.builder().node(1).group(2).role(NodeStatus.Role.FOLLOWER).leader(3).ballot(ballot).chosenUpTo(7).executedSlot(6).clearedUpTo(5).rebuilding(true).snapshotSlot(8).snapshotTime(time).durablePosition(10).disk(DiskSpace.PLENTY).readsPastCache(false).pendingCalls(11).pendingBytes(12).memoryBytes(13).sessions(14).transfers(transfers).connected(List.of(15)).framesDropped(16).port(17).storageId(18).bootCount(19).awaitedFounders(List.of(20)).build();
+        Flat flat = new Flat(
                 1,
                 2,
                 NodeStatus.Role.FOLLOWER,
@@ -113,7 +86,7 @@ class StatusJsonTest {
                 List.of(20),
                 null);
 
-        assertThat(json(status)).isEqualTo(json(earlier));
+        assertThat(json(status)).isEqualTo(json(flat));
     }
 
     @Test

@@ -43,10 +43,10 @@ public final class StatusText {
     private static final NodeStatus BLANK_NODE = NodeStatus.builder().build();
 
     private static final GroupStatus BLANK_GROUP = new GroupStatus(
-            "", "", GroupStatus.State.OPENING, List.of(), false, 0, Duration.ZERO, 0, 0, 0, Duration.ZERO, null);
+            "", "", GroupStatus.State.OPENING, List.of(), false, 0, Duration.ZERO, 0, 0, 0, Duration.ZERO, null, 0, 0);
 
     private static final HostStatus BLANK_HOST = new HostStatus(
-            0, List.of(), List.of(), 0, 0, 0, 0, 0, 0, 0, 0, Duration.ZERO, List.of(), 0, DiskSpace.PLENTY, true, null);
+            0, List.of(), List.of(), 0, 0, 0, 0, 0, 0, 0, 0, Duration.ZERO, List.of(), 0, DiskSpace.PLENTY, true, null, SecurityStatus.NONE, BLANK_NODE, HostStatus.Backlog.NONE, List.of(), List.of(), List.of());
 
     private StatusText() {}
 

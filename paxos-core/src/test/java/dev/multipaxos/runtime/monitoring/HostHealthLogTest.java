@@ -1,5 +1,7 @@
 package dev.multipaxos.runtime.monitoring;
 
+import dev.multipaxos.NodeStatus;
+import dev.multipaxos.SecurityStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
@@ -27,6 +29,7 @@ class HostHealthLogTest {
     private int seconds;
 
     private NodeHealth health() {
+        NodeStatus catalog = NodeStatus.builder().node(1).role(inTouch.isEmpty() ? NodeStatus.Role.FOLLOWER : NodeStatus.Role.LEADER).leader(inTouch.isEmpty() ? 0 : 1).members(List.of(1, 2, 3), true).connected(inTouch).build();
         return new HostStatus(
                         1,
                         List.of(1, 2, 3),
@@ -44,7 +47,7 @@ class HostHealthLogTest {
                         0,
                         DiskSpace.PLENTY,
                         true,
-                        null)
+                        null, SecurityStatus.NONE, catalog, HostStatus.Backlog.NONE, List.of(), List.of(), List.of())
                 .health();
     }
 

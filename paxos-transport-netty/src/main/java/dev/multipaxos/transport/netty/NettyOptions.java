@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty;
 
+import java.util.function.Consumer;
 import dev.multipaxos.Limits;
 import dev.multipaxos.transport.netty.io.DescriptorLimit;
 import dev.multipaxos.transport.netty.io.Frame;
@@ -60,12 +61,11 @@ public record NettyOptions(
     private static final Duration DURATION_MAX = Duration.ofHours(1);
 
     /**
-     * Creates the options from positional arguments.
+     * Creates the options. Prefer {@link #defaults} and the {@code with} methods, because this constructor may gain
+     * components.
      *
      * @throws IllegalArgumentException if any option is invalid; the message lists all problems
-     * @deprecated start with {@link #defaults} and change settings with the {@code with} methods
      */
-    @Deprecated(since = "0.1")
     public NettyOptions {
         List<String> wrong = new ArrayList<>();
         checkDuration(wrong, "handshakeDeadline", handshakeDeadline);
@@ -88,17 +88,7 @@ public record NettyOptions(
 
     /** {@return the default options, which suit most deployments} */
     public static NettyOptions defaults() {
-        return new Builder().build();
-    }
-
-    /**
-     * {@return a builder that starts from the defaults}
-     *
-     * @deprecated start with {@link #defaults} and change settings with the {@code with} methods
-     */
-    @Deprecated(since = "0.1")
-    public static Builder builder() {
-        return new Builder();
+        return new Draft().build();
     }
 
     /**
@@ -108,7 +98,7 @@ public record NettyOptions(
      * @throws IllegalArgumentException if the value is out of range; the message gives the range
      */
     public NettyOptions withHandshakeDeadline(Duration handshakeDeadline) {
-        return copied().handshakeDeadline(handshakeDeadline).build();
+        return with(draft -> draft.handshakeDeadline = handshakeDeadline);
     }
 
     /**
@@ -118,7 +108,7 @@ public record NettyOptions(
      * @throws IllegalArgumentException if the value is out of range; the message gives the range
      */
     public NettyOptions withPingInterval(Duration pingInterval) {
-        return copied().pingInterval(pingInterval).build();
+        return with(draft -> draft.pingInterval = pingInterval);
     }
 
     /**
@@ -129,7 +119,7 @@ public record NettyOptions(
      * @throws IllegalArgumentException if the value is out of range; the message gives the range
      */
     public NettyOptions withPeerOutboundBytesMax(int peerOutboundBytesMax) {
-        return copied().peerOutboundBytesMax(peerOutboundBytesMax).build();
+        return with(draft -> draft.peerOutboundBytesMax = peerOutboundBytesMax);
     }
 
     /**
@@ -140,7 +130,7 @@ public record NettyOptions(
      * @throws IllegalArgumentException if the value is out of range; the message gives the range
      */
     public NettyOptions withClientOutboundBytesMax(int clientOutboundBytesMax) {
-        return copied().clientOutboundBytesMax(clientOutboundBytesMax).build();
+        return with(draft -> draft.clientOutboundBytesMax = clientOutboundBytesMax);
     }
 
     /**
@@ -151,7 +141,7 @@ public record NettyOptions(
      * @throws IllegalArgumentException if the value is out of range; the message gives the range
      */
     public NettyOptions withClientConnectionsMax(int clientConnectionsMax) {
-        return copied().clientConnectionsMax(clientConnectionsMax).build();
+        return with(draft -> draft.clientConnectionsMax = clientConnectionsMax);
     }
 
     /**
@@ -163,7 +153,10 @@ public record NettyOptions(
      * @throws IllegalArgumentException if the value is out of range; the message gives the range
      */
     public NettyOptions withReconnect(Duration reconnectMin, Duration reconnectMax) {
-        return copied().reconnect(reconnectMin, reconnectMax).build();
+        return with(draft -> {
+ draft.reconnectMin = reconnectMin;
+ draft.reconnectMax = reconnectMax;
+ });
     }
 
     /**
@@ -174,7 +167,7 @@ public record NettyOptions(
      * @throws IllegalArgumentException if the value is out of range; the message gives the range
      */
     public NettyOptions withBulkIdle(Duration bulkIdle) {
-        return copied().bulkIdle(bulkIdle).build();
+        return with(draft -> draft.bulkIdle = bulkIdle);
     }
 
     /**
@@ -185,7 +178,7 @@ public record NettyOptions(
      * @throws IllegalArgumentException if the value is out of range; the message gives the range
      */
     public NettyOptions withEventLoopThreads(int eventLoopThreads) {
-        return copied().eventLoopThreads(eventLoopThreads).build();
+        return with(draft -> draft.eventLoopThreads = eventLoopThreads);
     }
 
     /**
@@ -195,7 +188,7 @@ public record NettyOptions(
      * @return the changed copy
      */
     public NettyOptions withSharesThread(boolean sharesThread) {
-        return copied().sharesThread(sharesThread).build();
+        return with(draft -> draft.sharesThread = sharesThread);
     }
 
     /**
@@ -205,11 +198,11 @@ public record NettyOptions(
      * @return the changed copy
      */
     public NettyOptions withNativeEpoll(boolean nativeEpoll) {
-        return copied().nativeEpoll(nativeEpoll).build();
+        return with(draft -> draft.nativeEpoll = nativeEpoll);
     }
 
-    private Builder copied() {
-        Builder copy = new Builder();
+    private NettyOptions with(Consumer<Draft> change) {
+        Draft copy = new Draft();
         copy.handshakeDeadline = handshakeDeadline;
         copy.pingInterval = pingInterval;
         copy.peerOutboundBytesMax = peerOutboundBytesMax;
@@ -221,7 +214,8 @@ public record NettyOptions(
         copy.eventLoopThreads = eventLoopThreads;
         copy.sharesThread = sharesThread;
         copy.nativeEpoll = nativeEpoll;
-        return copy;
+        change.accept(copy);
+        return copy.build();
     }
 
     private static void checkDuration(List<String> wrong, String name, Duration value) {
@@ -240,139 +234,22 @@ public record NettyOptions(
         return duration.toMillis() + " ms";
     }
 
-    /**
-     * A builder of options. Each option is described at the record component of the same name.
-     *
-     * @deprecated start with {@link #defaults} and change settings with the {@code with} methods
-     */
-    @Deprecated(since = "0.1")
-    public static final class Builder {
-        private Duration handshakeDeadline = Duration.ofSeconds(5);
-        private Duration pingInterval = Duration.ofSeconds(5);
-        private int peerOutboundBytesMax = 16 << 20;
-        private int clientOutboundBytesMax = 8 << 20;
-        private int clientConnectionsMax = Math.min(DescriptorLimit.CLIENT_SOCKETS, Limits.SESSIONS_MAX);
-        private Duration reconnectMin = Duration.ofMillis(20);
-        private Duration reconnectMax = Duration.ofSeconds(2);
-        private Duration bulkIdle = Duration.ofSeconds(10);
-        private int eventLoopThreads = 1;
-        private boolean sharesThread = true;
-        private boolean nativeEpoll = true;
+    /** Options that can be changed. They begin as the defaults. */
+    private static final class Draft {
+        Duration handshakeDeadline = Duration.ofSeconds(5);
+        Duration pingInterval = Duration.ofSeconds(5);
+        int peerOutboundBytesMax = 16 << 20;
+        int clientOutboundBytesMax = 8 << 20;
+        int clientConnectionsMax = Math.min(DescriptorLimit.CLIENT_SOCKETS, Limits.SESSIONS_MAX);
+        Duration reconnectMin = Duration.ofMillis(20);
+        Duration reconnectMax = Duration.ofSeconds(2);
+        Duration bulkIdle = Duration.ofSeconds(10);
+        int eventLoopThreads = 1;
+        boolean sharesThread = true;
+        boolean nativeEpoll = true;
 
-        private Builder() {}
-
-        /** Sets {@link NettyOptions#handshakeDeadline}. The default is 5 s. */
-        public Builder handshakeDeadline(Duration handshakeDeadline) {
-            this.handshakeDeadline = handshakeDeadline;
-            return this;
-        }
-
-        /** Sets {@link NettyOptions#pingInterval}. The default is 5 s. */
-        public Builder pingInterval(Duration pingInterval) {
-            this.pingInterval = pingInterval;
-            return this;
-        }
-
-        /**
-         * Sets {@link NettyOptions#peerOutboundBytesMax}. The default is 16 MiB.
-         *
-         * @param peerOutboundBytesMax the limit in bytes
-         */
-        public Builder peerOutboundBytesMax(int peerOutboundBytesMax) {
-            this.peerOutboundBytesMax = peerOutboundBytesMax;
-            return this;
-        }
-
-        /**
-         * Sets {@link NettyOptions#clientOutboundBytesMax}. The default is 8 MiB.
-         *
-         * @param clientOutboundBytesMax the limit in bytes
-         */
-        public Builder clientOutboundBytesMax(int clientOutboundBytesMax) {
-            this.clientOutboundBytesMax = clientOutboundBytesMax;
-            return this;
-        }
-
-        /**
-         * Sets {@link NettyOptions#clientConnectionsMax}. The default depends on the limit on open files.
-         *
-         * @param clientConnectionsMax the limit, or 0 to serve no clients
-         */
-        public Builder clientConnectionsMax(int clientConnectionsMax) {
-            this.clientConnectionsMax = clientConnectionsMax;
-            return this;
-        }
-
-        /**
-         * Sets {@link NettyOptions#reconnectMin} and {@link NettyOptions#reconnectMax}. The defaults are 20 ms and 2 s.
-         *
-         * @param reconnectMin the initial backoff
-         * @param reconnectMax the maximum backoff
-         */
-        public Builder reconnect(Duration reconnectMin, Duration reconnectMax) {
-            this.reconnectMin = reconnectMin;
-            this.reconnectMax = reconnectMax;
-            return this;
-        }
-
-        /**
-         * Sets {@link NettyOptions#bulkIdle}. The default is 10 s.
-         *
-         * @param bulkIdle the idle time
-         */
-        public Builder bulkIdle(Duration bulkIdle) {
-            this.bulkIdle = bulkIdle;
-            return this;
-        }
-
-        /**
-         * Sets {@link NettyOptions#eventLoopThreads}. The default is 1.
-         *
-         * @param eventLoopThreads the number of threads
-         */
-        public Builder eventLoopThreads(int eventLoopThreads) {
-            this.eventLoopThreads = eventLoopThreads;
-            return this;
-        }
-
-        /**
-         * Sets {@link NettyOptions#sharesThread}. The default is true.
-         *
-         * @param sharesThread false to give the node its own thread
-         */
-        public Builder sharesThread(boolean sharesThread) {
-            this.sharesThread = sharesThread;
-            return this;
-        }
-
-        /**
-         * Sets {@link NettyOptions#nativeEpoll}. The default is true.
-         *
-         * @param nativeEpoll false to use Java NIO on all platforms
-         */
-        public Builder nativeEpoll(boolean nativeEpoll) {
-            this.nativeEpoll = nativeEpoll;
-            return this;
-        }
-
-        /**
-         * Builds the options.
-         *
-         * @throws IllegalArgumentException if any option is invalid; the message lists all problems
-         */
-        public NettyOptions build() {
-            return new NettyOptions(
-                    handshakeDeadline,
-                    pingInterval,
-                    peerOutboundBytesMax,
-                    clientOutboundBytesMax,
-                    clientConnectionsMax,
-                    reconnectMin,
-                    reconnectMax,
-                    bulkIdle,
-                    eventLoopThreads,
-                    sharesThread,
-                    nativeEpoll);
+        NettyOptions build() {
+            return new NettyOptions(handshakeDeadline, pingInterval, peerOutboundBytesMax, clientOutboundBytesMax, clientConnectionsMax, reconnectMin, reconnectMax, bulkIdle, eventLoopThreads, sharesThread, nativeEpoll);
         }
     }
 }

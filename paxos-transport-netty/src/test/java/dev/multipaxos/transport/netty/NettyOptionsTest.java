@@ -12,7 +12,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 class NettyOptionsTest {
 
     @Test
-    @SuppressWarnings("deprecation") // The test checks that the deprecated builder still works.
     void each_option_has_its_own_with_method() {
         assertThat(NettyOptions.defaults()
                         .withHandshakeDeadline(Duration.ofSeconds(1))
@@ -36,37 +35,15 @@ class NettyOptionsTest {
                         Duration.ofSeconds(8),
                         9,
                         false,
-                        false))
-                .isEqualTo(NettyOptions.builder()
-                        .handshakeDeadline(Duration.ofSeconds(1))
-                        .pingInterval(Duration.ofSeconds(2))
-                        .peerOutboundBytesMax(3 << 20)
-                        .clientOutboundBytesMax(4 << 20)
-                        .clientConnectionsMax(5)
-                        .reconnect(Duration.ofSeconds(6), Duration.ofSeconds(7))
-                        .bulkIdle(Duration.ofSeconds(8))
-                        .eventLoopThreads(9)
-                        .sharesThread(false)
-                        .nativeEpoll(false)
-                        .build());
+                        false));
         assertThatThrownBy(() -> NettyOptions.defaults().withEventLoopThreads(0))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("eventLoopThreads 0 must be at least 1");
     }
 
     @Test
-    @SuppressWarnings("deprecation") // The test checks that the deprecated builder still works.
     void all_invalid_options_are_reported_in_one_exception() {
-        NettyOptions.Builder bad = NettyOptions.builder()
-                .handshakeDeadline(Duration.ZERO)
-                .pingInterval(Duration.ofHours(2))
-                .peerOutboundBytesMax(0)
-                .clientOutboundBytesMax(-1)
-                .clientConnectionsMax(-5)
-                .reconnect(Duration.ofSeconds(3), Duration.ofSeconds(2))
-                .bulkIdle(Duration.ZERO)
-                .eventLoopThreads(0);
-        assertThatThrownBy(bad::build)
+        assertThatThrownBy(() -> new NettyOptions(Duration.ZERO, Duration.ofHours(2), 0, -1, -5, Duration.ofSeconds(3), Duration.ofSeconds(2), Duration.ZERO, 0, true, true))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("handshakeDeadline PT0S must be 1 ms to 1 h")
                 .hasMessageContaining("pingInterval PT2H must be 1 ms to 1 h")

@@ -89,32 +89,6 @@ public record SimulationConfig(
     }
 
     /**
-     * Creates a configuration for one group of standalone nodes.
-     *
-     * @param sizeMin the minimum number of nodes
-     * @param sizeMax the maximum number of nodes
-     * @param faults the faults that may be chosen
-     * @param forced the faults that are enabled whether or not they were chosen
-     * @param without the faults that are suppressed even if they were chosen
-     * @param skipped the numbers of the strikes that are suppressed
-     * @param commandsMax the maximum number of commands and reads that clients submit before healing
-     * @param unboundedEvery among the runs that corrupt disks, one in this many may corrupt any number of disks
-     * @param newcomers the maximum number of nodes that may join
-     */
-    public SimulationConfig(
-            int sizeMin,
-            int sizeMax,
-            List<Fault> faults,
-            Set<Fault> forced,
-            Set<Fault> without,
-            SortedSet<Integer> skipped,
-            long commandsMax,
-            int unboundedEvery,
-            int newcomers) {
-        this(sizeMin, sizeMax, faults, forced, without, skipped, commandsMax, unboundedEvery, newcomers, 0, 0);
-    }
-
-    /**
      * Creates a configuration that suppresses no faults. Among the runs that corrupt disks, one in eight may corrupt
      * any number of disks.
      *
@@ -131,32 +105,7 @@ public record SimulationConfig(
                 Set.of(),
                 new TreeSet<>(),
                 Long.MAX_VALUE,
-                UNBOUNDED_EVERY);
-    }
-
-    /**
-     * Creates a configuration in which up to four nodes may join.
-     *
-     * @param sizeMin the minimum number of nodes
-     * @param sizeMax the maximum number of nodes
-     * @param faults the faults that may be chosen
-     * @param forced the faults that are enabled whether or not they were chosen
-     * @param without the faults that are suppressed even if they were chosen
-     * @param skipped the numbers of the strikes that are suppressed
-     * @param commandsMax the maximum number of commands and reads that clients submit before healing
-     * @param unboundedEvery among the runs that corrupt disks, one in this many may corrupt any number of disks. The
-     *     value 0 disables such runs.
-     */
-    public SimulationConfig(
-            int sizeMin,
-            int sizeMax,
-            List<Fault> faults,
-            Set<Fault> forced,
-            Set<Fault> without,
-            SortedSet<Integer> skipped,
-            long commandsMax,
-            int unboundedEvery) {
-        this(sizeMin, sizeMax, faults, forced, without, skipped, commandsMax, unboundedEvery, NEWCOMERS);
+                UNBOUNDED_EVERY, NEWCOMERS, 0, 0);
     }
 
     /**

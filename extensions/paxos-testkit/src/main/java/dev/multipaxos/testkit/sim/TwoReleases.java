@@ -45,7 +45,7 @@ record TwoReleases<C, R extends @Nullable Object>(
                 config.skipped(),
                 config.commandsMax(),
                 config.unboundedEvery(),
-                config.newcomers());
+                config.newcomers(), 0, 0);
     }
 
     @Override

@@ -72,7 +72,7 @@ class GroupSurveyTest {
                     one.behind,
                     0,
                     Duration.ofSeconds(one.executing),
-                    null);
+                    null, one.entry.hosts().size(), one.entry.hosts().size());
             survey.add(new GroupSample(
                     status,
                     one.entry,
