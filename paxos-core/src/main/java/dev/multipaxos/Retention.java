@@ -5,8 +5,8 @@ import java.util.List;
 
 /**
  * Controls how much of the journal (write-ahead log) a node retains and when it takes snapshots. Members can use
- * different settings. Start with {@link #defaults} and use the {@code with} methods, because the constructor may gain components. {@link PaxosNode.Builder#start} validates all
- * settings together.
+ * different settings. Start with {@link #defaults} and use the {@code with} methods, because the constructor may gain
+ * components. {@link PaxosNode.Builder#start} validates all settings together.
  *
  * <p>These settings apply to the disk. {@link Limits#retainedBytes} limits the log that is kept in memory.
  *
@@ -20,10 +20,10 @@ import java.util.List;
  * @param transferBytesPerSecond the total rate at which snapshots are sent to members and backups. At least 1 KiB/s,
  *     default 64 MiB/s. A higher rate lets the receiving member recover sooner, but leaves less network and disk
  *     bandwidth for other work
- * @param unverifiedSnapshotLogBytes the additional amount of journal, in bytes, that is retained as a fallback while snapshots are
- *     unverified. A snapshot is verified when a restart of the node shows that {@link StateMachine#restore} can read
- *     the output of {@link Snapshot#writeTo}. Default 3 GiB. A larger value allows more time to detect unreadable
- *     snapshots, but uses more disk space. With 0, every snapshot is trusted immediately
+ * @param unverifiedSnapshotLogBytes the additional amount of journal, in bytes, that is retained as a fallback while
+ *     snapshots are unverified. A snapshot is verified when a restart of the node shows that {@link
+ *     StateMachine#restore} can read the output of {@link Snapshot#writeTo}. Default 3 GiB. A larger value allows more
+ *     time to detect unreadable snapshots, but uses more disk space. With 0, every snapshot is trusted immediately
  */
 public record Retention(long snapshotEveryBytes, long keepBytes, long transferBytesPerSecond, long unverifiedSnapshotLogBytes) {
 

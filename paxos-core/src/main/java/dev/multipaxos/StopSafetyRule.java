@@ -90,7 +90,7 @@ final class StopSafetyRule {
         NodeStatus.Members membership =
                 Redundancy.membership(responses.values(), members).orElse(null);
         if (membership == null || membership.phase1() == 0) {
-            return "the quorum system is unknown, because the members that respond run an earlier library version";
+            return "the quorum system is unknown, because no member that responds reports it";
         }
         String needed = Redundancy.of(membership, responses).whyNeeded(member, available);
         return needed != null ? needed : whyNoRestart(member);

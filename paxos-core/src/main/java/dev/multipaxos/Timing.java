@@ -6,7 +6,8 @@ import java.util.List;
 
 /**
  * The intervals and timeouts of a node. Members can use different values, although that is rarely useful. Start with
- * {@link #defaults} and use the {@code with} methods, because the constructor may gain components. {@link PaxosNode.Builder#start} validates all settings together.
+ * {@link #defaults} and use the {@code with} methods, because the constructor may gain components. {@link
+ * PaxosNode.Builder#start} validates all settings together.
  *
  * @param tick the interval at which the protocol's clock advances; the other durations are rounded up to whole ticks.
  *     The range is 1 ms to 1 s, and the default is 10 ms. A shorter tick wakes a busy node more often, and a
@@ -14,20 +15,20 @@ import java.util.List;
  * @param heartbeat the interval between the heartbeats of an idle leader. A lost message is also resent after this
  *     interval. The range is one tick to 1 minute, and the default is 50 ms. A shorter interval causes more messages,
  *     and a longer interval delays retransmission
- * @param electionTimeout the election timeout T. A follower starts an election when it has not heard from a leader for a
- *     random time in [T, 2T). The timeout must be between 4 × {@code heartbeat} and 10 minutes, and the default is 250
- *     ms. A shorter timeout speeds up failover. However, a machine stall or a garbage collection pause that lasts as
- *     long as the timeout causes a needless election. During repeated elections, T grows up to eightfold and later
+ * @param electionTimeout the election timeout T. A follower starts an election when it has not heard from a leader for
+ *     a random time in [T, 2T). The timeout must be between 4 × {@code heartbeat} and 10 minutes, and the default is
+ *     250 ms. A shorter timeout speeds up failover. However, a machine stall or a garbage collection pause that lasts
+ *     as long as the timeout causes a needless election. During repeated elections, T grows up to eightfold and later
  *     shrinks again automatically
  * @param callDeadline the default request timeout. The range is 1 ms to 1 day, and the default is 10 s. With a shorter
  *     timeout, more requests end without a result. With a longer timeout, more requests wait while there is no leader
  * @param lease the duration of the lease that the leader requests with every heartbeat. The leader needs a lease to
  *     serve {@link Consistency#LEASE} reads locally. Zero (the default) disables leases. Any other value must be
- *     between 2 × {@code heartbeat} and {@code electionTimeout}. The usual choice is {@code electionTimeout}; a lease of that length
- *     does not slow down failover. Use the same value on every member, because no member grants a lease that is longer
- *     than its own setting. After startup, a member takes no part in elections for this duration. If the member might
- *     have granted longer leases before the restart, it waits for the duration of those leases instead. See
- *     {@link #LEASE_MARGIN} and {@link Consistency#LEASE} for the clock requirements
+ *     between 2 × {@code heartbeat} and {@code electionTimeout}. The usual choice is {@code electionTimeout}; a lease
+ *     of that length does not slow down failover. Use the same value on every member, because no member grants a lease
+ *     that is longer than its own setting. After startup, a member takes no part in elections for this duration. If the
+ *     member might have granted longer leases before the restart, it waits for the duration of those leases instead.
+ *     See {@link #LEASE_MARGIN} and {@link Consistency#LEASE} for the clock requirements
  */
 public record Timing(Duration tick, Duration heartbeat, Duration electionTimeout, Duration callDeadline, Duration lease) {
 

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The feature levels that one member, or all members, support ({@code docs/internals/wire.md}). Each component of this
  * record is a number that a newer release or a new setting may raise. Support for a number implies support for all
- * lower numbers, and 0 is the baseline that every version supports.
+ * lower numbers, and every log begins at 0.
  *
  * @param level the library's feature level. Level 0 is the first version. Level 1 adds {@link Command.Kind#RAISE}.
  *     Level 2 adds membership changes and {@link dev.multipaxos.core.Message.TakeOver}. Level 3 adds zones. Level 4
@@ -31,7 +31,10 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
     /** The feature level of this version of the library. */
     public static final int KNOWN = 14;
 
-    /** The levels that every version supports. */
+    /** The lowest level that a peer may announce. Stored data may have any level. */
+    private static final int PEER_MIN = 12;
+
+    /** The levels at which every log begins. */
     public static final FeatureLevels NONE = new FeatureLevels(0, 0, 0, 0);
 
     /** The level required to read a command that raises the levels. */
@@ -43,17 +46,8 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
     /** Required for zone-based quorums. */
     public static final FeatureLevels ZONES = new FeatureLevels(3, 0, 0, 0);
 
-    /** Required for leaderless reads and bounded-staleness reads. */
-    public static final FeatureLevels READS = new FeatureLevels(4, 0, 0, 0);
-
     /** Required to notify a state machine of timers and ended sessions. */
     public static final FeatureLevels EVENTS = new FeatureLevels(5, 0, 0, 0);
-
-    /** Required to detect divergence between replicas. */
-    public static final FeatureLevels COPIES = new FeatureLevels(6, 0, 0, 0);
-
-    /** A node of this level refuses to start if its state machine's store belongs to another cluster. */
-    public static final FeatureLevels BOUND_STORES = new FeatureLevels(7, 0, 0, 0);
 
     /** Required for a state machine that handles requests outside the log. */
     public static final FeatureLevels SERVICES = new FeatureLevels(8, 0, 0, 0);
@@ -61,20 +55,8 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
     /** Required of hosts for resizing groups, zone-aware placement, witnesses and requests that name a group. */
     public static final FeatureLevels HOSTS = new FeatureLevels(9, 0, 0, 0);
 
-    /**
-     * A member of this level supports automatic joins and the change feed. Using either feature does not raise the
-     * level that the cluster requires of its members.
-     */
-    public static final FeatureLevels METADATA = new FeatureLevels(10, 0, 0, 0);
-
     /** From this level on, the commands of a session are executed in the order of their sequence numbers. */
     public static final FeatureLevels ORDER = new FeatureLevels(10, 0, 0, 0);
-
-    /**
-     * A member of this level responds to link probes and reads fitness reports. Neither raises the level that the
-     * cluster requires of its members.
-     */
-    public static final FeatureLevels FLOW = new FeatureLevels(12, 0, 0, 0);
 
     /** Required for the locks that every group has. This is the lowest level to which a group rises on its own. */
     public static final FeatureLevels LOCKS = new FeatureLevels(13, 0, 0, 0, 0);
@@ -160,6 +142,14 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
         return new FeatureLevels(level, version, valueBytes, frameBytes, 0);
     }
 
+    /** {@return why members and clients refuse a member that announces these levels; null if they admit it} */
+    public @Nullable String peerProblem() {
+        return level >= PEER_MIN
+                ? null
+                : "runs a library of feature level " + level + ", which is too old to work with this one. Stop all"
+                        + " members, and start them with this version, which opens their data";
+    }
+
     /** Returns whether each number is at least as high as the corresponding required number. */
     public boolean covers(FeatureLevels needed) {
         return level >= needed.level
@@ -174,8 +164,7 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
     public String toString() {
         return "version " + version + " of the application"
                 + (valueBytes == 0 ? "" : ", Limits.valueBytes " + valueBytes)
-                + (frameBytes == 0 ? "" : ", Limits.frameBytes " + frameBytes)
-                + (level >= RAISE ? "" : ", an earlier version of the library");
+                + (frameBytes == 0 ? "" : ", Limits.frameBytes " + frameBytes);
     }
 
     public CommonProto.Levels toProto() {

@@ -87,11 +87,6 @@ public final class RefusalTexts {
         return text.contains("denied by the authorizer");
     }
 
-    /** {@return whether a range server of an earlier version has failed to decode a request} */
-    public static boolean isUnknownToRanges(String text) {
-        return text.contains("paxos-ranges") && text.contains("a later version");
-    }
-
     /** {@return the code of a failed request} The text counts only if the response has no code. */
     public static ErrorCode codeOfResponse(ErrorCode sent, String text) {
         if (sent != ErrorCode.NONE) {

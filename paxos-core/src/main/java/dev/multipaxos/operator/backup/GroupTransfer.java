@@ -33,7 +33,7 @@ final class GroupTransfer {
 
     private static final String TRIMMED =
             "the hosts trimmed its log before it was copied. They keep the log for a backup"
-                    + " only up to a limit, only while disk space is not low, and not if they run an earlier version. Take the"
+                    + " only up to a limit, and only while disk space is not low. Take the"
                     + " backup under less write load, or raise Retention.transferBytesPerSecond or Retention.keepBytes";
 
     /** Receives the data. */

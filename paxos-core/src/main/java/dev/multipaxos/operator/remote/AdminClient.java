@@ -153,25 +153,12 @@ public record AdminClient(
         return require(
                         member,
                         new AdminRequest(AdminRequest.builder(Task.STATUS).setReadIndex(true)))
-                .thenCompose(response -> response.body().length() == 0
-                        ? CompletableFuture.completedFuture(response.slot())
-                        : readIndexByQuery(member));
-    }
-
-    /**
-     * Obtains a read index from a member that runs an earlier library version. Such a member does not support the read
-     * index request, and responds to it with its status. This method therefore sends an empty linearizable query, which
-     * causes the same read barrier. The authorizer or the state machine may reject the query. That is harmless, because
-     * the rejection comes after the barrier.
-     */
-    private CompletableFuture<Long> readIndexByQuery(String member) {
-        return exchange(member, id -> new Query(id, ReadTerms.Guarantee.LINEARIZABLE, Bytes.EMPTY), 0)
-                .thenCompose(response -> {
-                    if (response instanceof QueryResult result
-                            && (result.status() == Status.OK || result.status() == Status.QUERY_FAILED)) {
-                        return status(member).thenApply(status -> status.log().executedSlot());
+                .thenApply(response -> {
+                    if (response.body().length() > 0) { // It has ignored the flag, and sent its status.
+                        throw new PaxosException.NotExecuted(member + " runs a library that is too old for this"
+                                + " operator. Use the paxos command of its version");
                     }
-                    throw new PaxosException.Unavailable(member + ": no leader confirmed a read");
+                    return response.slot();
                 });
     }
 
@@ -187,9 +174,7 @@ public record AdminClient(
             } else if (response.status() != Status.UNKNOWN && response.status() != Status.OVERLOADED) {
                 throw refusal(member, response);
             }
-            // Earlier versions report no progress.
-            boolean isUnreported = response.status() == Status.UNKNOWN && response.bytes() == 0;
-            long since = isUnreported || response.bytes() > progress ? System.nanoTime() : progressNanos;
+            long since = response.bytes() > progress ? System.nanoTime() : progressNanos;
             if (System.nanoTime() - since > snapshotTimeout.toNanos()) {
                 throw new PaxosException.Unavailable(member + ": the snapshot has made no progress for "
                         + Waits.text(snapshotTimeout) + ". Check the member's log, or allow a longer timeout");

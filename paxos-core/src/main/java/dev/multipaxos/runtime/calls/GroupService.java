@@ -59,9 +59,6 @@ public interface GroupService {
     /** Handles the start or the end of the connection to a member. */
     default void onConnection(int member, boolean isConnected) {}
 
-    /** Handles chosen values that a member has sent. */
-    default void onCatchUpReply(int from, Message.CatchUpReply reply) {}
-
     /** Called before the protocol learns that the snapshot of this slot was installed. */
     default void onInstalling(long slot) {}
 

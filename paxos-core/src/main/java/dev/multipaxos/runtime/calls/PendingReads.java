@@ -147,7 +147,7 @@ public final class PendingReads implements Deadlines.Task {
     /**
      * Requests a read index for the waiting reads, if a source is available. Called once per turn.
      *
-     * @param mayReadFromQuorum true if all members support quorum reads and this node may vote
+     * @param mayReadFromQuorum true if this node may vote
      * @param nowNanos the time of the turn
      */
     public void requestReadIndex(Driver driver, BooleanSupplier mayReadFromQuorum, long nowNanos) {

@@ -83,11 +83,6 @@ public final class FeedService implements GroupService {
     }
 
     @Override
-    public void onCatchUpReply(int from, Message.CatchUpReply reply) {
-        backfill().onCatchUpReply(from, reply);
-    }
-
-    @Override
     public void onInstalling(long slot) {
         backfill().onInstalling(slot);
     }

@@ -200,11 +200,4 @@ public final class LogBackfill implements Deadlines.Task {
             search.onResponse(from, id, payload);
         }
     }
-
-    /** Uses the chosen values that a member of an earlier version has sent. */
-    void onCatchUpReply(int from, Message.CatchUpReply reply) {
-        if (search != null) {
-            search.onCatchUpReply(from, reply);
-        }
-    }
 }

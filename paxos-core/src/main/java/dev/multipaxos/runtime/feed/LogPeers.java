@@ -20,19 +20,16 @@ public final class LogPeers {
     private final Replica replica;
     private final Mailbox<? extends CallEvents> mailbox;
     private final PeerNetwork network;
-    private final Driver.Network protocol;
     private long lastId;
 
     public LogPeers(
             Replica replica,
             Mailbox<? extends CallEvents> mailbox,
             PeerNetwork network,
-            Driver.Network protocol,
             long firstId) {
         this.replica = replica;
         this.mailbox = mailbox;
         this.network = network;
-        this.protocol = protocol;
         this.lastId = firstId;
     }
 
@@ -51,24 +48,13 @@ public final class LogPeers {
         return members;
     }
 
-    /** {@return whether a member is reachable, and has the change feed} */
     boolean isReachable(int member) {
-        return network.isReachable(member) && hasFeed(member);
-    }
-
-    private boolean hasFeed(int member) {
-        return network.supports(member, FeatureLevels.METADATA);
+        return network.isReachable(member) && network.hasAnnounced(member);
     }
 
     /** Sends a request, and returns false if it was dropped immediately. */
     boolean request(int member, long id, Bytes payload) {
-        return hasFeed(member) && network.send(member, new ControlMessage.ServiceRequest(id, payload, ServiceId.FEED));
-    }
-
-    /** Requests chosen values as a lagging member does. Members of all versions respond to that. */
-    void requestChosen(int member, long fromSlot, long toSlot) {
-        protocol.send(member, new Message.CatchUpRequest(fromSlot, toSlot, false));
-        protocol.flush();
+        return network.send(member, new ControlMessage.ServiceRequest(id, payload, ServiceId.FEED));
     }
 
     /** Sends a response. Any thread may call this. */

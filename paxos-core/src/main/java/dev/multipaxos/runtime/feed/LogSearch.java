@@ -148,18 +148,7 @@ final class LogSearch {
         } catch (WireException e) {
             page = LogPage.EMPTY;
         }
-        if (page == null && FeedResponse.decode(payload).outcome() == FeedResponse.Outcome.OK) {
-            // The member runs an earlier version, and has the slot.
-            peers.requestChosen(from, fromSlot(), Math.min(request.toSlot(), fromSlot() + LogPage.SLOTS_MAX - 1));
-        } else {
-            onPage(from, page == null ? LogPage.EMPTY : page);
-        }
-    }
-
-    void onCatchUpReply(int from, Message.CatchUpReply reply) {
-        if (reply.fromSlot() == fromSlot() && !reply.values().isEmpty()) {
-            onPage(from, LogPage.ofChosen(fromSlot(), reply.values()));
-        }
+        onPage(from, page == null ? LogPage.EMPTY : page);
     }
 
     private void onPage(int member, LogPage page) {

@@ -237,13 +237,10 @@ public final class EventLoop {
 
     /**
      * Returns whether a read may ask a quorum of members instead of the leader. This node must already be allowed to
-     * vote, because until then it cannot vouch for acknowledged writes. All connected members must also support such
-     * reads, which earlier library versions do not.
+     * vote, because until then it cannot vouch for acknowledged writes.
      */
     private boolean mayReadFromQuorum() {
-        return mayRunProtocol()
-                && parts.network().connected().stream()
-                        .allMatch(node -> parts.network().supports(node, FeatureLevels.READS));
+        return mayRunProtocol() && parts.network().connected().stream().allMatch(parts.network()::hasAnnounced);
     }
 
     private boolean mayRunProtocol() {

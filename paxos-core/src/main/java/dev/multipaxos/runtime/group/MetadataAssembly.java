@@ -70,7 +70,7 @@ final class MetadataAssembly {
                 .retainForCursors(
                         execution.metadata()::retainedFrom,
                         recovered.initialSnapshotState().trimmedUpTo());
-        LogPeers logPeers = new LogPeers(replica, mailbox, peers.network, peers.flow, identity.firstNumber());
+        LogPeers logPeers = new LogPeers(replica, mailbox, peers.network, identity.firstNumber());
         backfill = new LogBackfill(
                 new LogBackfill.Parts(log, protocol.driver, storage, protocol.transfers, logPeers, clock),
                 recovered.lost(),

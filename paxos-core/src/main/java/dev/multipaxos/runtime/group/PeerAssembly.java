@@ -41,7 +41,7 @@ final class PeerAssembly {
                 context.environment().links(settings.timing(), context.clock()));
         network = new PeerNetwork(handshake, new PeerGate(handshake, journal, context.mailbox()), addresses, outbox);
         flow = new FlowControl(
-                outbox, handshake::levels, settings.timing(), settings.limits().ring());
+                outbox, settings.timing(), settings.limits().ring());
         bootstrapBarrier = new BootstrapBarrier(
                 context.identity(),
                 member -> outbox.send(member, new ControlMessage.PinRequest()),

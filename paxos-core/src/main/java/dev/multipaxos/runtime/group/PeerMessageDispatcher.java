@@ -72,7 +72,7 @@ final class PeerMessageDispatcher implements PeerFrames {
                 parts.snapshots(),
                 parts.network()::isWitness,
                 (to, request) -> {
-                    if (parts.network().supports(to, FeatureLevels.MEMBERS)) {
+                    if (parts.network().hasAnnounced(to)) {
                         parts.network().send(to, request);
                     }
                 },
@@ -189,9 +189,7 @@ final class PeerMessageDispatcher implements PeerFrames {
             return; // The request is repeated.
         } else if (!replacesFirstSlot(envelope.from(), message) && mayKeep(message)) {
             parts.flow().receive(envelope.from(), envelope.storageId(), message, parts.driver());
-            if (message instanceof Message.CatchUpReply reply) {
-                parts.services().forEach(service -> service.onCatchUpReply(envelope.from(), reply));
-            } else if (message instanceof Message.Heartbeat heartbeat
+            if (message instanceof Message.Heartbeat heartbeat
                     && heartbeat.ballot().equals(replica.leaderBallot())) {
                 lastHeartbeatNanos = clock.nowNanos();
             }

@@ -9,11 +9,6 @@ import dev.multipaxos.wire.peer.ControlMessage;
 record ServicePeers(PeerNetwork network) implements ServiceRequestHandler.Peers {
 
     @Override
-    public boolean supportsRequests(int node) {
-        return network.supports(node, FeatureLevels.SERVICES);
-    }
-
-    @Override
     public boolean send(int to, ControlMessage message) {
         return network.send(to, message);
     }

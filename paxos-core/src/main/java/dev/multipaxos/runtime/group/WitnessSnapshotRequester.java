@@ -38,7 +38,7 @@ final class WitnessSnapshotRequester {
         long fromSlot = snapshots.missing();
         long interval = snapshots.isAwaitedUrgently() ? URGENT_INTERVAL_NANOS : REQUEST_INTERVAL_NANOS;
         int leader = replica.leader();
-        if (fromSlot == 0 || leader == 0 || !network.supports(leader, FeatureLevels.MEMBERS)) {
+        if (fromSlot == 0 || leader == 0 || !network.hasAnnounced(leader)) {
             return;
         }
         if (nowNanos - lastRequestNanos >= interval) {

@@ -231,9 +231,9 @@ public final class FitnessReports {
         return peers;
     }
 
-    /** {@return whether a member's library version exchanges reports} */
+    /** {@return whether a member exchanges reports, which it does after its first handshake} */
     boolean reports(int member) {
-        return network.supports(member, FeatureLevels.FLOW);
+        return network.hasAnnounced(member);
     }
 
     // ---- what is known

@@ -203,9 +203,7 @@ public final class LeadershipTransfers implements Deadlines.Task {
     }
 
     private static String cannot(List<Integer> ineligible) {
-        return "nodes " + ineligible
-                + " cannot take over: they cannot be reached, are witnesses, or run an earlier version of the"
-                + " library without leadership transfer";
+        return "nodes " + ineligible + " cannot take over: they cannot be reached, or are witnesses";
     }
 
     /** {@return the other members that can take over} */
@@ -242,7 +240,7 @@ public final class LeadershipTransfers implements Deadlines.Task {
 
     private @Nullable String sendRequest(int leader, LocalTransferRequest localTransferRequest) {
         if (!canTakeOver(leader)) {
-            return "the leader, node " + leader + ", cannot be reached or runs an earlier version of the library";
+            return "the leader, node " + leader + ", cannot be reached";
         }
         // If the request cannot be sent, it is retried in the next iteration of the event loop.
         localTransferRequest.requested =
@@ -251,7 +249,7 @@ public final class LeadershipTransfers implements Deadlines.Task {
     }
 
     private boolean canTakeOver(int node) {
-        return network.isReachable(node) && !network.isWitness(node) && network.supports(node, FeatureLevels.MEMBERS);
+        return network.isReachable(node) && !network.isWitness(node) && network.hasAnnounced(node);
     }
 
     @Override

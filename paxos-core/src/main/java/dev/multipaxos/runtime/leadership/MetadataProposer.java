@@ -51,9 +51,9 @@ public final class MetadataProposer {
         if (leadership.leader() == 0) {
             return "no leader is known";
         }
-        return leadership.isLeading() || network.supports(leadership.leader(), FeatureLevels.METADATA)
+        return leadership.isLeading() || network.hasAnnounced(leadership.leader())
                 ? ""
-                : "the leader, node " + leadership.leader() + ", runs a library below feature level 10: upgrade it";
+                : "the leader, node " + leadership.leader() + ", cannot be reached";
     }
 
     /** {@return the last assigned node id after the update} The future completes on any thread of the node. */

@@ -111,7 +111,7 @@ public final class PeerDiskStatus implements Deadlines.Task {
 
     /** Sends this node's report, if any, to a peer that has just connected. */
     public void connected(int node) {
-        // The peer may have restarted with an earlier version, which does not renew such a report.
+        // The peer may have restarted, and sends such a report again if it still holds.
         reports.computeIfPresent(node, (peer, report) -> report.statesFreeSpace() ? null : report);
         if (!own.equals(NOTHING)) {
             sendTo(node);
@@ -119,7 +119,7 @@ public final class PeerDiskStatus implements Deadlines.Task {
     }
 
     private void sendTo(int node) {
-        if (network.supports(node, FeatureLevels.MEMBERS)) {
+        if (network.hasAnnounced(node)) {
             network.send(node, own);
         }
     }

@@ -47,7 +47,6 @@ public final class AutomaticJoin {
     private String refusal = "";
     private String logged = "";
     private long requestedNanos;
-    private boolean isCancelled; // whether this node has withdrawn the last request
     private String retirementRefusal = "";
     private boolean servesWithoutVote;
     private boolean isDone;
@@ -97,8 +96,8 @@ public final class AutomaticJoin {
     }
 
     /**
-     * {@return the hosts whose address this new host has taken over, and which are still members} A leader that runs an
-     * earlier version adds a host without removing its predecessor.
+     * {@return the hosts whose address this new host has taken over, and which are still members} A stored membership
+     * may hold a host together with its predecessor.
      */
     public List<Integer> remainingPredecessors() {
         return identity.group() != BootstrapConfig.CATALOG || wasMemberAtStart || isDone
@@ -143,12 +142,6 @@ public final class AutomaticJoin {
         } else if (replica.register().isMember(self)) {
             report("the membership change is not settled");
         } else if (!leader.problem().isEmpty()) {
-            if (call != null && replica.leader() != 0) {
-                // The leader runs an earlier library version. It would add this node without removing the member whose
-                // address this node has taken over.
-                call.cancel();
-                isCancelled = true;
-            }
             report(leader.problem());
         } else {
             report(seekVote(nowNanos));
@@ -202,9 +195,6 @@ public final class AutomaticJoin {
         ChangeCall last = call;
         if (last != null && (!last.isDone() || nowNanos - requestedNanos < RETRY_NANOS)) {
             return last;
-        } else if (isCancelled) {
-            isCancelled = false;
-            refusal = "";
         } else if (last != null) {
             refusal = last.future()
                     .handle((members, failure) -> failure == null ? "" : String.valueOf(failure.getMessage()))

@@ -147,14 +147,10 @@ public final class MemberChanges implements MembershipHandler, Deadlines.Task {
         int leader = leadership.leader();
         if (leadership.isLeading()) {
             call.onLeaderProgress(leader, lead(call.buildRequest(register, leader)));
-        } else if (leader != 0 && parts.network().supports(leader, FeatureLevels.MEMBERS)) {
+        } else if (leader != 0 && parts.network().hasAnnounced(leader)) {
             parts.network().send(leader, new ControlMessage.ChangeMembers(call.buildRequest(register, leader)));
         } else if (leader != 0) {
-            call.waits(
-                    leader,
-                    "the leader, node " + leader
-                            + ", cannot be reached from this node, or runs a version of the library that does not"
-                            + " support membership changes: upgrade it");
+            call.waits(leader, "the leader, node " + leader + ", cannot be reached from this node");
         }
     }
 
@@ -404,17 +400,6 @@ public final class MemberChanges implements MembershipHandler, Deadlines.Task {
                 : new Quorums(count, changeRequest.phase1(), changeRequest.phase2());
         Configuration next = new Configuration(quorums, voters);
         FeatureLevels needed = FeatureLevels.of(next);
-        for (int node : parts.network().connected()) {
-            boolean concerned = nodes.contains(node) || register.isMember(node);
-            if (concerned && !parts.network().supports(node, needed)) {
-                return waiting(
-                        changeRequest,
-                        node,
-                        0,
-                        "node " + node + " runs a version of the library that does not support "
-                                + (next.hasZones() ? "zones" : "membership changes") + ": upgrade it");
-            }
-        }
         parts.network().handshake().require(needed);
         FeatureLevelMonitor.requireOfStorage(parts.storage(), parts.levels(), needed);
         parts.driver()

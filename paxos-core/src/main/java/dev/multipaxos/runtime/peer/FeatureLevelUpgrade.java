@@ -290,10 +290,7 @@ public final class FeatureLevelUpgrade implements Deadlines.Task {
         return levels.raisedTo(isNew || lacksFeature ? announced : announced.common(FeatureLevels.STANDARD));
     }
 
-    /**
-     * {@return the levels that all members support; {@link FeatureLevels#NONE} if any member does not support raising
-     * levels}
-     */
+    /** {@return the levels that all members support; {@link FeatureLevels#NONE} if nothing is known of a member} */
     private FeatureLevels common(FeatureLevels known) {
         Set<Integer> reached = connected.get();
         FeatureLevels own = identity.levels();
@@ -322,13 +319,8 @@ public final class FeatureLevelUpgrade implements Deadlines.Task {
         return identity.frameBytes(levels) - largest >= frameOverheadBytes;
     }
 
-    private String named(FeatureLevels levels) {
-        return levels + ", and a library "
-                + features.stream()
-                        .filter(feature -> !levels.covers(feature.levels()))
-                        .map(Feature::lack)
-                        .findFirst()
-                        .orElse("of feature level " + levels.level());
+    private static String named(FeatureLevels levels) {
+        return levels + ", and a library of feature level " + levels.level();
     }
 
     /** {@return the members that are not known to support this node's levels, with the reasons} */

@@ -39,7 +39,6 @@ public final class FlowControl implements Driver.Network {
 
     private final Outbox outbox;
     private final PeerLinks links;
-    private final IntFunction<FeatureLevels> levels;
     private final long electionNanos;
     private final long tickNanos;
     private final int ring;
@@ -56,13 +55,11 @@ public final class FlowControl implements Driver.Network {
     /**
      * Creates the flow control of one member of a group.
      *
-     * @param levels supplies the feature levels that a peer supports
      * @param ring the number of slots that a member keeps in memory
      */
-    public FlowControl(Outbox outbox, IntFunction<FeatureLevels> levels, Timing timing, int ring) {
+    public FlowControl(Outbox outbox, Timing timing, int ring) {
         this.outbox = outbox;
         this.links = outbox.links();
-        this.levels = levels;
         this.electionNanos = timing.electionTimeout().toNanos();
         this.tickNanos = timing.tick().toNanos();
         this.ring = ring;
@@ -218,9 +215,7 @@ public final class FlowControl implements Driver.Network {
     }
 
     private void announce(int to, boolean isPromise) {
-        if (levels.apply(to).covers(FeatureLevels.FLOW)) {
-            outbox.send(to, new ResponsePending(isPromise));
-        }
+        outbox.send(to, new ResponsePending(isPromise));
     }
 
     /** Handles a peer's notice that its response is in transit. */

@@ -189,7 +189,7 @@ public final class Handshake {
                     : Verdict.client();
         }
         Hello.Member member = (Hello.Member) hello;
-        if (isBootstrappedAgain(member)) {
+        if (member.levels().peerProblem() == null && isBootstrappedAgain(member)) {
             return judgeStorage(remote, member);
         }
         String problem = memberProblem(expectedPeer, member);
@@ -296,14 +296,13 @@ public final class Handshake {
     }
 
     /**
-     * {@return whether a peer's state is known to come from this cluster's log} For that, the peer must run a library
-     * version that refuses to start if the state machine's database comes from another cluster. Also, if this node
-     * knows the cluster's {@link InstanceId}, the peer must also know an instance id.
+     * {@return whether a peer's state is known to come from this cluster's log} For that, the peer must have
+     * completed a handshake. If this node knows the cluster's {@link InstanceId}, the peer must know one too.
      */
     public boolean hasVerifiedState(int node) {
         KnownStorage storage = storages.get(node);
         return storage != null
-                && storage.levels().covers(FeatureLevels.BOUND_STORES)
+                && storage.hasAnnounced()
                 && (storage.instanceId() != InstanceId.UNKNOWN || instanceId() == InstanceId.UNKNOWN);
     }
 
@@ -416,6 +415,8 @@ public final class Handshake {
     private @Nullable String memberProblem(int expectedPeer, Hello.Member member) {
         if (member.version() != Hello.PROTOCOL_VERSION) {
             return versionProblem(member.version());
+        } else if (member.levels().peerProblem() instanceof String problem) {
+            return "node " + member.from() + " " + problem;
         } else if (member.group() != identity.group()) {
             return groupProblem(member.group());
         } else if (!member.bootstrapRecord().equals(identity.bootstrapRecord())
@@ -444,8 +445,6 @@ public final class Handshake {
             return "duplicate node id: the peer claims to be node " + member.from() + ", with storage "
                     + hex(member.storageId()) + ", but this node has the same id, with storage "
                     + hex(identity.storageId()) + "; start one of them with its own id and storage";
-        } else if (!members.isMember(member.from()) && !member.levels().covers(FeatureLevels.MEMBERS)) {
-            return "node " + member.from() + " is not a member of this cluster; its members are " + members.members();
         } else if (expectedPeer != 0 && member.from() != expectedPeer) {
             return "expected node " + expectedPeer + " at this address, but node " + member.from() + " responded"
                     + RefusalTexts.addressAdvice(member.from(), expectedPeer);
@@ -464,7 +463,7 @@ public final class Handshake {
     private String clientsGroupProblem(int group) {
         if (identity.group() == BootstrapConfig.CATALOG) {
             return "this is a PaxosHost: call its groups with HostClient. PaxosClient and PaxosNode are for single"
-                    + " nodes. An Operator or a paxos command that gets this message must be upgraded";
+                    + " nodes";
         } else if (group == BootstrapConfig.CATALOG) {
             return "this is a PaxosNode: call it with PaxosClient. HostClient and PaxosHost are for hosts";
         }

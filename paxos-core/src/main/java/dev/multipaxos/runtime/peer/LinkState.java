@@ -69,7 +69,7 @@ final class LinkState {
     private long askedNanos; // When the first of those probes was sent.
     private long heardNanos; // When the last frame of any kind arrived.
     private boolean wasReachable; // As of the last call of takeReachabilityChange.
-    private boolean respondsToProbes;
+    private boolean hasConnected;
     private int interruptions;
     private long interruptedNanos;
     private long longPauseNanos; // The interval between long probes. It doubles while they find no loss.
@@ -102,7 +102,7 @@ final class LinkState {
 
     /** {@return whether a proposal of this size may count as short, and must therefore pass the {@link #window}} */
     boolean isWindowed(int payloadBytes) {
-        return isConnected && respondsToProbes && payloadBytes < Probe.PADDING_BYTES;
+        return isConnected && payloadBytes < Probe.PADDING_BYTES;
     }
 
     /** Sends a probe if the window needs an acknowledgement. Called after each frame that has passed the window. */
@@ -149,7 +149,7 @@ final class LinkState {
 
     /** {@return whether the round trip is unknown, and a probe is about to measure it} */
     boolean awaitsFirstSample() {
-        return respondsToProbes && roundTrip.smoothedNanos() == 0;
+        return hasConnected && roundTrip.smoothedNanos() == 0;
     }
 
     /** {@return how often frames were lost with their connection} */
@@ -158,14 +158,13 @@ final class LinkState {
     }
 
     /** Records a new connection, on which the given action sends a probe. */
-    void onConnected(boolean understandsProbes, Consumer<Probe> sendProbe, long nowNanos) {
+    void onConnected(Consumer<Probe> sendProbe, long nowNanos) {
         prober = sendProbe;
         window.clear();
-        isUnanswered &= understandsProbes;
         updateSilence(nowNanos);
         votes = Probe.Votes.ALL;
         isConnected = true;
-        respondsToProbes = understandsProbes;
+        hasConnected = true;
         lastRoundTripNanos = Long.MAX_VALUE; // The peer may have moved.
         shortFrames.probedNanos = nowNanos - electionNanos;
         onInterrupted(nowNanos);
@@ -190,7 +189,7 @@ final class LinkState {
     boolean isSettled(long sentNanos, int payloadBytes, long nowNanos) {
         if (interruptedNanos - sentNanos > 0) {
             return true;
-        } else if (!respondsToProbes) {
+        } else if (!hasConnected) {
             return nowNanos - sentNanos >= electionNanos;
         }
         long dueNanos = sentNanos + heartbeatNanos / 4 + WRITES_PER_RESPONSE * peerWriteNanos;
@@ -222,7 +221,7 @@ final class LinkState {
      */
     @Nullable
     Probe nextProbe(int spacing, long nowNanos) {
-        if (!isConnected || !respondsToProbes) {
+        if (!isConnected) {
             return null;
         }
         updateSilence(nowNanos);

@@ -164,8 +164,8 @@ public final class PeerLinks {
     }
 
     /** Records a new connection, on which none of the earlier frames will arrive. */
-    public void onConnected(int peer, boolean understandsProbes, Outbox outbox) {
-        link(peer).onConnected(understandsProbes, probe -> outbox.send(peer, probe), clock.nowNanos());
+    public void onConnected(int peer, Outbox outbox) {
+        link(peer).onConnected(probe -> outbox.send(peer, probe), clock.nowNanos());
     }
 
     public void onDisconnected(int peer) {

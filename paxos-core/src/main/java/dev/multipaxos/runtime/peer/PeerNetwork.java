@@ -49,9 +49,9 @@ public final class PeerNetwork {
         return isConnected(node) && !links().isSilent(node);
     }
 
-    /** {@return whether a peer has announced at least the given levels} */
-    public boolean supports(int node, FeatureLevels levels) {
-        return handshake.levels(node).covers(levels);
+    /** {@return whether a peer has completed a handshake since this node started} */
+    public boolean hasAnnounced(int node) {
+        return handshake.hasAnnounced(node);
     }
 
     /** {@return whether a node has announced that it is a witness} */
@@ -66,7 +66,7 @@ public final class PeerNetwork {
 
     /** Starts to measure the link to a peer that has connected, and sends the known addresses to that peer. */
     public void onConnected(int node) {
-        links().onConnected(node, handshake.levels(node).covers(FeatureLevels.FLOW), outbox);
+        links().onConnected(node, outbox);
         sendAddresses(node);
     }
 
@@ -77,7 +77,7 @@ public final class PeerNetwork {
     }
 
     private void sendAddresses(int node) {
-        if (handshake.levels(node).covers(FeatureLevels.MEMBERS)) {
+        if (hasAnnounced(node)) {
             outbox.send(node, new ControlMessage.Addresses(addresses.contacts()));
         }
     }

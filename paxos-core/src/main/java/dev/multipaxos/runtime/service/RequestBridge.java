@@ -135,8 +135,6 @@ public final class RequestBridge implements GroupService {
             if (leader == self) {
                 handler.serve(request, this, this::isDone);
                 return null;
-            } else if (!parts.peers().supportsRequests(leader)) {
-                return "the leader, node " + leader + ", does not support feature level 8; upgrade its library";
             }
             return parts.peers().send(leader, new ServiceRequest(id, request))
                     ? null

@@ -35,9 +35,6 @@ public final class ServiceRequestHandler implements Deadlines.Task {
 
     /** The connections to the other members. */
     public interface Peers {
-        /** {@return whether a member's library supports these requests, which need feature level 8} */
-        boolean supportsRequests(int node);
-
         /** Sends a message, and returns false if it was dropped immediately. */
         boolean send(int to, ControlMessage message);
 
@@ -135,9 +132,7 @@ public final class ServiceRequestHandler implements Deadlines.Task {
     }
 
     private void send(int to, ServiceResponse response) {
-        if (parts.peers().supportsRequests(to)) { // the member may have restarted with an earlier version
             parts.peers().send(to, response); // if the response is lost, the member repeats its request
-        }
     }
 
     private void finish(Request request, ServiceResponse response) {

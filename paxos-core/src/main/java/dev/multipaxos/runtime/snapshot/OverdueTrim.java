@@ -23,8 +23,7 @@ final class OverdueTrim {
                 + " read to the end of the stream, and restart the node"),
         TRANSFER("a member or a backup that receives a snapshot needs the log after it. Wait, speed up the transfer or"
                 + " end the backup; the log is released at its size limit, or when disk space is low"),
-        WITNESS("this witness is waiting for a snapshot from the leader. Check the health of the leader. If it runs"
-                + " an earlier release, call snapshot() there"),
+        WITNESS("this witness is waiting for a snapshot from the leader. Check the health of the leader"),
         UNFINISHED("a snapshot has not finished. Wait if the state is large; otherwise take a thread dump, and find"
                 + " out what blocks `snapshot` or `writeTo`"),
         UNCHOSEN("the catalog has votes that are not chosen. Start enough hosts for a majority"),

@@ -47,10 +47,9 @@ public record ReadTerms(Guarantee guarantee, long afterSlot, long ageNanos) {
     }
 
     /**
-     * {@return whether earlier library versions do not support this kind of read} If a member runs such a version, the
-     * client sends it a linearizable read instead.
+     * {@return whether the read states how fresh it must be, by a quorum, a slot or an age}
      */
-    public boolean isOfLevelReads() {
+    public boolean hasFreshnessBound() {
         return guarantee == Guarantee.QUORUM || afterSlot != 0 || ageNanos != 0;
     }
 }

@@ -39,9 +39,12 @@ class FeatureLevelUpgradeTest {
             2,
             List.of(new InitialMember(1, "a:1"), new InitialMember(2, "b:2"), new InitialMember(3, "c:3")));
 
+    /** The lowest level of a peer. Such a peer keeps the cluster below the standard level. */
+    private static final int OLDEST = 12;
+
     private final Set<Integer> connected = new TreeSet<>();
     private boolean usesEvents;
-    private final Handshake handshake = Handshakes.of(identity(1, 1, new FeatureLevels(1, 2, 0, 0)));
+    private final Handshake handshake = Handshakes.of(identity(1, 1, new FeatureLevels(OLDEST, 2, 0, 0)));
     private final ClusterFeatureLevels agreed =
             new ClusterFeatureLevels(1, new FeatureLevels(1, 9, 64 << 20, 128 << 20));
 
@@ -93,10 +96,10 @@ class FeatureLevelUpgradeTest {
 
     @Test
     void the_version_is_raised_to_the_highest_that_all_members_support_once_all_are_connected() {
-        FeatureLevelUpgrade featureLevelUpgrade = featureLevelUpgrade(new FeatureLevels(1, 3, 0, 0));
-        connectPeer(2, 1, new FeatureLevels(1, 2, 0, 0));
+        FeatureLevelUpgrade featureLevelUpgrade = featureLevelUpgrade(new FeatureLevels(OLDEST, 3, 0, 0));
+        connectPeer(2, 1, new FeatureLevels(OLDEST, 2, 0, 0));
         assertThat(next(featureLevelUpgrade)).isEqualTo(FeatureLevels.NONE);
-        connectPeer(3, 1, new FeatureLevels(1, 4, 0, 0));
+        connectPeer(3, 1, new FeatureLevels(OLDEST, 4, 0, 0));
         connected.remove(2);
         assertThat(next(featureLevelUpgrade)).isEqualTo(FeatureLevels.NONE);
         connected.add(2);
@@ -114,7 +117,7 @@ class FeatureLevelUpgradeTest {
         FeatureLevelUpgrade upgrade = featureLevelUpgrade(own);
         connectPeer(2, 1, own);
         assertThat(next(upgrade)).as("nothing is known of node 3").isEqualTo(FeatureLevels.NONE);
-        connectPeer(3, 1, FeatureLevels.FLOW);
+        connectPeer(3, 1, new FeatureLevels(OLDEST, 0, 0, 0));
         assertThat(next(upgrade)).as("node 3 supports only level 12").isEqualTo(FeatureLevels.NONE);
         connectPeer(3, 2, own);
 
@@ -188,13 +191,10 @@ class FeatureLevelUpgradeTest {
     }
 
     @Test
-    void no_upgrade_is_proposed_if_a_member_does_not_support_levels_or_none_is_needed() {
-        connectPeer(2, 1, new FeatureLevels(1, 0, 0, 0));
-        connectPeer(3, 1, FeatureLevels.NONE);
-        assertThat(next(featureLevelUpgrade(new FeatureLevels(1, 1, 0, 0)))).isEqualTo(FeatureLevels.NONE);
-
-        connectPeer(3, 2, new FeatureLevels(1, 0, 0, 0));
-        assertThat(next(featureLevelUpgrade(new FeatureLevels(1, 0, 0, 0)))).isEqualTo(FeatureLevels.NONE);
+    void no_upgrade_is_proposed_if_none_is_needed() {
+        connectPeer(2, 1, new FeatureLevels(OLDEST, 0, 0, 0));
+        connectPeer(3, 1, new FeatureLevels(OLDEST, 0, 0, 0));
+        assertThat(next(featureLevelUpgrade(new FeatureLevels(OLDEST, 0, 0, 0)))).isEqualTo(FeatureLevels.NONE);
     }
 
     @Test
@@ -204,12 +204,6 @@ class FeatureLevelUpgradeTest {
         FeatureLevelUpgrade idle = upgradeOf(identity(1, 1, own), known, false);
         FeatureLevelUpgrade featureLevelUpgrade = upgradeOf(identity(1, 1, own), known, true);
         connectPeer(2, 1, own);
-        connectPeer(3, 1, new FeatureLevels(FeatureLevels.EVENTS.level() - 1, 2, 0, 0));
-        FeatureLevelUpgrade sameVersion =
-                upgradeOf(identity(1, 1, new FeatureLevels(FeatureLevels.KNOWN, 2, 0, 0)), known, true);
-        assertThat(next(sameVersion))
-                .as("the library on node 3 does not support timers")
-                .isEqualTo(new FeatureLevels(1, 2, 0, 0));
         connectPeer(3, 2, new FeatureLevels(FeatureLevels.KNOWN, 2, 0, 0));
         assertThat(next(featureLevelUpgrade))
                 .as("the application on node 3 may not support timers")
@@ -225,24 +219,20 @@ class FeatureLevelUpgradeTest {
     void request_services_are_enabled_once_the_leader_has_one_and_all_members_support_them() {
         ClusterFeatureLevels known = new ClusterFeatureLevels(1, FeatureLevels.SERVICES);
         known.raise("The test", FeatureLevels.EVENTS);
-        NodeIdentity own = identity(1, 1, FeatureLevels.SERVICES);
+        FeatureLevels oldest = new FeatureLevels(OLDEST, 0, 0, 0);
+        NodeIdentity own = identity(1, 1, oldest);
         FeatureLevelUpgrade idle = upgradeOf(own, known, true);
         FeatureLevelUpgrade serving = upgradeOf(own, known, false);
         serving.want(Feature.SERVICES);
-        connectPeer(2, 1, FeatureLevels.SERVICES);
+        connectPeer(2, 1, oldest);
         assertThat(next(serving)).as("node 3 is offline").isEqualTo(FeatureLevels.NONE);
-        connectPeer(3, 1, FeatureLevels.BOUND_STORES);
-        assertThat(next(serving)).as("node 3 supports only level 7").isEqualTo(FeatureLevels.NONE);
-        connectPeer(3, 2, FeatureLevels.SERVICES);
+        connectPeer(3, 1, oldest);
         assertThat(next(idle)).as("this leader has no service").isEqualTo(FeatureLevels.NONE);
 
         assertThat(next(serving)).isEqualTo(FeatureLevels.SERVICES);
 
         assertThat(next(serving)).as("already proposed").isEqualTo(FeatureLevels.NONE);
-        Bytes downgraded =
-                HelloCodec.encode(identity(3, 3, FeatureLevels.BOUND_STORES).hello(1, 0, 0, 0));
-        assertThat(handshake.judge(3, "", downgraded).refusal()).contains("level 7", "level 8");
-        assertThatThrownBy(() -> new ClusterFeatureLevels(3, FeatureLevels.BOUND_STORES)
+        assertThatThrownBy(() -> new ClusterFeatureLevels(3, new FeatureLevels(7, 0, 0, 0))
                         .check("The data directory", FeatureLevels.SERVICES))
                 .hasMessageContaining("the cluster has moved to level 8");
     }
@@ -253,26 +243,26 @@ class FeatureLevelUpgradeTest {
      */
     @Test
     void request_services_are_not_enabled_until_all_members_run_the_leaders_application_version() {
-        FeatureLevels own = new FeatureLevels(FeatureLevels.SERVICES.level(), 2, 0, 0);
+        FeatureLevels own = new FeatureLevels(OLDEST, 2, 0, 0);
         FeatureLevelUpgrade serving = featureLevelUpgrade(own);
         serving.want(Feature.SERVICES);
         connectPeer(2, 1, own);
-        connectPeer(3, 1, new FeatureLevels(FeatureLevels.SERVICES.level(), 1, 0, 0));
+        connectPeer(3, 1, new FeatureLevels(OLDEST, 1, 0, 0));
         assertThat(next(serving)).isEqualTo(new FeatureLevels(1, 1, 0, 0));
 
         connectPeer(3, 2, own);
 
-        assertThat(next(serving)).isEqualTo(own);
+        assertThat(next(serving)).isEqualTo(new FeatureLevels(FeatureLevels.SERVICES.level(), 2, 0, 0));
     }
 
     @Test
     void limits_rise_to_the_lowest_supported_values_only_if_all_messages_fit_into_the_new_frame_limit() {
-        FeatureLevelUpgrade featureLevelUpgrade = featureLevelUpgrade(new FeatureLevels(1, 0, 16 << 20, 64 << 20));
-        connectPeer(2, 1, new FeatureLevels(1, 0, 3 << 20, 8 << 20));
-        connectPeer(3, 1, new FeatureLevels(1, 0, (8 << 20) - 4_096, 8 << 20));
+        FeatureLevelUpgrade featureLevelUpgrade = featureLevelUpgrade(new FeatureLevels(OLDEST, 0, 16 << 20, 64 << 20));
+        connectPeer(2, 1, new FeatureLevels(OLDEST, 0, 3 << 20, 8 << 20));
+        connectPeer(3, 1, new FeatureLevels(OLDEST, 0, (8 << 20) - 4_096, 8 << 20));
         assertThat(next(featureLevelUpgrade)).isEqualTo(new FeatureLevels(1, 0, 3 << 20, 8 << 20));
 
-        connectPeer(2, 2, new FeatureLevels(1, 0, (8 << 20) - 4_096, 8 << 20));
+        connectPeer(2, 2, new FeatureLevels(OLDEST, 0, (8 << 20) - 4_096, 8 << 20));
         assertThat(next(featureLevelUpgrade))
                 .as("the frame has no headroom beyond the largest value")
                 .isEqualTo(FeatureLevels.NONE);
@@ -280,9 +270,9 @@ class FeatureLevelUpgradeTest {
 
     @Test
     void a_level_upgrade_is_detected_in_accept_catch_up_and_promise_messages() {
-        connectPeer(2, 1, new FeatureLevels(1, 1, 0, 0));
-        connectPeer(3, 1, new FeatureLevels(1, 1, 0, 0));
-        FeatureLevelUpgrade featureLevelUpgrade = featureLevelUpgrade(new FeatureLevels(1, 1, 0, 0));
+        connectPeer(2, 1, new FeatureLevels(OLDEST, 1, 0, 0));
+        connectPeer(3, 1, new FeatureLevels(OLDEST, 1, 0, 0));
+        FeatureLevelUpgrade featureLevelUpgrade = featureLevelUpgrade(new FeatureLevels(OLDEST, 1, 0, 0));
         Value value = new Value.Batch(0, featureLevelUpgrade.next());
         FeatureLevels raised = new FeatureLevels(1, 1, 0, 0);
         Ballot ballot = new Ballot(1, 1);
@@ -301,18 +291,18 @@ class FeatureLevelUpgradeTest {
     /** Headroom is the amount by which the frame size limit exceeds the value size limit. */
     @Test
     void identical_limits_on_all_members_need_no_frame_headroom() {
-        FeatureLevels tight = new FeatureLevels(1, 0, (8 << 20) - 4_096, 8 << 20);
+        FeatureLevels tight = new FeatureLevels(OLDEST, 0, (8 << 20) - 4_096, 8 << 20);
         connectPeer(2, 1, tight);
         connectPeer(3, 1, tight);
-        assertThat(next(featureLevelUpgrade(tight))).isEqualTo(tight);
+        assertThat(next(featureLevelUpgrade(tight))).isEqualTo(tight.asRaised());
     }
 
     @Test
     void a_frame_with_exactly_the_required_headroom_is_sufficient() {
-        FeatureLevels lowest = new FeatureLevels(1, 0, (8 << 20) - (260 << 10), 8 << 20);
+        FeatureLevels lowest = new FeatureLevels(OLDEST, 0, (8 << 20) - (260 << 10), 8 << 20);
         connectPeer(2, 1, lowest);
         connectPeer(3, 1, lowest);
-        assertThat(next(featureLevelUpgrade(new FeatureLevels(1, 0, 16 << 20, 64 << 20))))
-                .isEqualTo(lowest);
+        assertThat(next(featureLevelUpgrade(new FeatureLevels(OLDEST, 0, 16 << 20, 64 << 20))))
+                .isEqualTo(lowest.asRaised());
     }
 }

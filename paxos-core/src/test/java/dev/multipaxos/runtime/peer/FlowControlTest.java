@@ -41,13 +41,12 @@ class FlowControlTest {
     private final LinkState link = links.link(PEER);
     private final FlowControl flow = new FlowControl(
             new Outbox(FakePorts.transport(sent::add), IDENTITY, journal, node -> false, links),
-            node -> FeatureLevels.STANDARD,
             Timing.defaults(),
             64);
 
     @BeforeEach
     void transferLeadershipOverFullWindow() {
-        link.onConnected(true, probes::add, links.nowNanos());
+        link.onConnected(probes::add, links.nowNanos());
         assertThat(link.window().admits(1 << 20)).isTrue();
         link.afterWindowed(links.nowNanos() + 1);
 

@@ -1,5 +1,7 @@
 package dev.multipaxos.runtime.peer;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.bytes.Bytes;
@@ -255,12 +257,18 @@ class HandshakeTest {
     }
 
     @Test
-    void a_non_member_is_admitted_only_if_it_supports_membership_changes() {
-        NodeIdentity stranger = identity(9, FOUNDING, 0xb2);
-        assertThat(judge(0, stranger.hello(1, 0, 0, 0))).isEqualTo(Verdict.peer(9));
+    void a_non_member_is_admitted() {
+        assertThat(judge(0, identity(9, FOUNDING, 0xb2).hello(1, 0, 0, 0))).isEqualTo(Verdict.peer(9));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 6, 11})
+    void a_library_that_is_too_old_is_refused_with_advice_although_the_cluster_requires_nothing(int level) {
         assertRefused(
-                judge(0, stranger.reading(new FeatureLevels(1, 0, 0, 0)).hello(1, 0, 0, 0)),
-                "node 9 is not a member of this cluster");
+                handshake.judge(2, "two", encodedHello(2, 0xb2, 1, new FeatureLevels(level, 0, 0, 0))),
+                "node 2 runs a library of feature level " + level,
+                "Stop all members, and start them with this version");
+        assertThat(handshake.hasAnnounced(2)).isFalse();
     }
 
     @Test
@@ -292,6 +300,8 @@ class HandshakeTest {
                 "this is node 1");
     }
 
+    private static final FeatureLevels OLDEST = new FeatureLevels(12, 0, 0, 0);
+
     private static Bytes encodedHello(int node, long storage, long life, FeatureLevels levels) {
         NodeIdentity identity = NodeIdentity.of(
                         node, FOUNDING, BootstrapConfigCodec.encode(FOUNDING), storage, life, life)
@@ -301,37 +311,37 @@ class HandshakeTest {
 
     @Test
     void a_peer_below_the_cluster_feature_level_is_refused_and_the_error_states_the_required_version() {
-        handshake.require(new FeatureLevels(1, 3, 0, 0));
+        handshake.require(new FeatureLevels(13, 3, 0, 0));
 
         assertThat(handshake
-                        .judge(2, "two", encodedHello(2, 0xb2, 1, FeatureLevels.NONE))
+                        .judge(2, "two", encodedHello(2, 0xb2, 1, OLDEST))
                         .refusal())
                 .contains(
                         "node 2 runs version 0 of the application, but the cluster has moved to version 3: start it with version 3 or a later one")
                 .contains(
-                        "it runs a version of the library that supports level 0, but the cluster has moved to level 1");
+                        "it runs a version of the library that supports level 12, but the cluster has moved to level 13");
         assertThat(handshake
-                        .judge(2, "two", encodedHello(2, 0xb2, 2, new FeatureLevels(1, 2, 0, 0)))
+                        .judge(2, "two", encodedHello(2, 0xb2, 2, new FeatureLevels(13, 2, 0, 0)))
                         .refusal())
                 .contains("node 2 runs version 2 of the application");
         assertThat(handshake
-                        .judge(2, "two", encodedHello(2, 0xb2, 3, new FeatureLevels(1, 4, 0, 0)))
+                        .judge(2, "two", encodedHello(2, 0xb2, 3, new FeatureLevels(13, 4, 0, 0)))
                         .node())
                 .isEqualTo(2);
-        assertThat(handshake.levels(2)).isEqualTo(new FeatureLevels(1, 4, 0, 0));
+        assertThat(handshake.levels(2)).isEqualTo(new FeatureLevels(13, 4, 0, 0));
     }
 
     @Test
     void an_earlier_library_version_is_admitted_until_the_cluster_requires_a_later_one() {
         assertThat(handshake
-                        .judge(2, "two", encodedHello(2, 0xb2, 1, FeatureLevels.NONE))
+                        .judge(2, "two", encodedHello(2, 0xb2, 1, OLDEST))
                         .node())
                 .isEqualTo(2);
         assertThat(handshake.isLagging(2)).isFalse();
         assertThat(handshake.mayRequire(new FeatureLevels(1, 1, 0, 0))).isFalse();
         assertThat(handshake.isLagging(2)).as("the required level is unchanged").isFalse();
         assertThat(handshake
-                        .judge(2, "two", encodedHello(2, 0xb2, 1, FeatureLevels.NONE))
+                        .judge(2, "two", encodedHello(2, 0xb2, 1, OLDEST))
                         .node())
                 .isEqualTo(2);
 
@@ -340,7 +350,7 @@ class HandshakeTest {
 
         assertThat(handshake.isLagging(2)).isTrue();
         assertThat(handshake
-                        .judge(2, "two", encodedHello(2, 0xb2, 1, FeatureLevels.NONE))
+                        .judge(2, "two", encodedHello(2, 0xb2, 1, OLDEST))
                         .refusal())
                 .isNotNull();
     }
@@ -448,7 +458,7 @@ class HandshakeTest {
 
     @Test
     void a_removed_member_skips_the_feature_level_check_so_that_it_learns_of_its_removal() {
-        handshake.judge(3, "three", encodedHello(3, 0xc3, 1, FeatureLevels.NONE));
+        handshake.judge(3, "three", encodedHello(3, 0xc3, 1, OLDEST));
         handshake.require(new FeatureLevels(1, 1, 0, 0));
         assertThat(handshake.isLagging(3)).isTrue();
         handshake.follow(Register.founded(Configuration.majority(1, 2, 3))

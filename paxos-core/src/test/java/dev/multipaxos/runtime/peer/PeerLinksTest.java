@@ -22,7 +22,7 @@ class PeerLinksTest {
     private long now = 1;
 
     PeerLinksTest() {
-        link.onConnected(true, unanswered::add, now++);
+        link.onConnected(unanswered::add, now++);
     }
 
     /** Advances the time while the protocol keeps asking for a slot, and returns whether it may be sent again. */
@@ -145,16 +145,6 @@ class PeerLinksTest {
 
         assertThat(sent.isInTransit(1, now)).isTrue();
         assertThat(link.roundTrip().smoothedNanos()).isZero();
-    }
-
-    @Test
-    void a_peer_of_an_earlier_version_gets_no_probes_and_a_copy_after_the_election_timeout() {
-        link.onConnected(false, unanswered::add, now++);
-        sent.add(1, 1, LONG);
-
-        assertThat(isResentWithin(ELECTION - 10, 1, false, false, 0)).isFalse();
-        assertThat(isResentWithin(HEARTBEAT, 1, false, false, 0)).isTrue();
-        assertThat(unanswered).isEmpty();
     }
 
     @Test

@@ -21,7 +21,7 @@ class VoteReportsTest {
 
     private void connect(int peer) {
         LinkState link = new LinkState(100_000_000, 1_000_000_000, 0);
-        link.onConnected(true, probe -> {}, 0);
+        link.onConnected(probe -> {}, 0);
         links.put(peer, link);
     }
 

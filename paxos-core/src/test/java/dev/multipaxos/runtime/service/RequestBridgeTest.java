@@ -31,7 +31,6 @@ class RequestBridgeTest {
     private static final long FIRST_ID = 101;
     private static final Bytes PAYLOAD = Bytes.utf8("text");
 
-    private final Set<Integer> upgraded = new HashSet<>(Set.of(2, 3));
     private final List<Integer> receivers = new ArrayList<>();
     private final List<ControlMessage> sent = new ArrayList<>();
     private final List<Runnable> applyTasks = new ArrayList<>();
@@ -40,11 +39,6 @@ class RequestBridgeTest {
     private final Mailbox<CallEvents> mailbox = new Mailbox<>(1 << 20);
 
     private final ServiceRequestHandler.Peers peers = new ServiceRequestHandler.Peers() {
-        @Override
-        public boolean supportsRequests(int node) {
-            return upgraded.contains(node);
-        }
-
         @Override
         public boolean send(int to, ControlMessage message) {
             receivers.add(to);
@@ -125,22 +119,6 @@ class RequestBridgeTest {
         respond(2, Status.OK);
 
         assertThat(call).isCompletedWithValue("text");
-    }
-
-    @Test
-    void a_request_is_never_sent_to_a_leader_below_feature_level_8() {
-        upgraded.remove(2);
-        calls.leaderChanged(2);
-        CompletableFuture<String> call = call();
-
-        pass(LeaderCalls.RETRY_NANOS);
-        pass(DEADLINE_NANOS);
-
-        assertThat(sent).isEmpty();
-        assertThatThrownBy(() -> call.getNow(""))
-                .hasCauseInstanceOf(PaxosException.Unavailable.class)
-                .hasMessageContaining("node 2, does not support feature level 8");
-        assertThat(budget.count()).isZero();
     }
 
     @Test

@@ -176,7 +176,7 @@ public final class FakeCluster implements AutoCloseable {
         volatile String refusal = "";
         volatile int group = 1;
         volatile long cluster = CLUSTER;
-        public volatile FeatureLevels levels = FeatureLevels.MEMBERS;
+        public volatile FeatureLevels levels = FeatureLevels.STANDARD;
         int handshakes;
 
         Member(int id, int port) throws IOException {

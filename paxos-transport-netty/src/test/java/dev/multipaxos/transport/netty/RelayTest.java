@@ -225,20 +225,6 @@ class RelayTest {
     }
 
     @Test
-    void a_member_of_an_earlier_version_serves_only_clients_that_need_no_voucher() throws Exception {
-        Member relay = new Member(1, NettyTransport.tls(files(1).withPlainToo(true)));
-        Member old = new Member(2, NettyTransport.tls(files(2).withPlainToo(true)));
-        old.levels = FeatureLevels.READS;
-        introduce(relay, old);
-        try (RawSocket named = connectAs("client/billing", relay);
-                RawSocket anonymous = connect(relay)) {
-            assertRefusal(relayTo(2, named), "its library version cannot serve relayed clients");
-            relayTo(2, anonymous);
-            assertThat(call(anonymous, "request")).isEqualTo("2 serves : request");
-        }
-    }
-
-    @Test
     void a_connection_is_not_relayed_twice_even_if_the_addresses_form_a_cycle() throws Exception {
         Member one = plain(1);
         Member two = plain(2);
@@ -325,7 +311,7 @@ class RelayTest {
         final int id;
         final NettyTransport transport;
         final int port;
-        volatile FeatureLevels levels = FeatureLevels.FLOW;
+        final FeatureLevels levels = FeatureLevels.STANDARD;
         volatile boolean hasDroppedClient;
         final BlockingQueue<Caller> callers = new LinkedBlockingQueue<>();
 

@@ -82,12 +82,6 @@ class SecondBootstrapClientTest extends LeakChecked {
     }
 
     @Test
-    void a_server_too_old_for_membership_changes_gets_no_writes_or_up_to_date_reads() throws Exception {
-        second.member(1).levels = FeatureLevels.NONE;
-        requireNoAnswerBeforeTheFirstIsBack();
-    }
-
-    @Test
     void a_server_that_may_only_be_lagging_serves_local_reads() throws Exception {
         assertThat(client.read(Consistency.LOCAL, "r").get()).isEqualTo("r=0@1");
         requireNoAnswerBeforeTheFirstIsBack();

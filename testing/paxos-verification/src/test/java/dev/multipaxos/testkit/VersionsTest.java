@@ -92,7 +92,6 @@ class VersionsTest {
     private Limits limits = Limits.defaults();
     private volatile boolean dropsUpgrades;
     private volatile int upgradeSender; // The sender of the last dropped message that raises the feature levels.
-    private int earlier; // The member that pretends to run the first library version.
     private Versions last = new Versions(); // The state machine of the most recent start.
 
     @AfterEach
@@ -107,8 +106,7 @@ class VersionsTest {
                 .member(id, members)
                 .storage(disks.computeIfAbsent(id, none -> new MemoryStorage()))
                 .transport(watched(id))
-                // The earlier member only pretends, so it must not lead: it would raise the level.
-                .timing(id == earlier ? timing.withElectionTimeout(Cluster.LONG.dividedBy(2)) : timing)
+                .timing(timing)
                 .limits(limits)
                 .version(version)
                 .listener(new NodeListener() {
@@ -136,9 +134,6 @@ class VersionsTest {
                         upgradeSender = id;
                         return true;
                     }
-                    if (id == earlier && method.getName().equals("start")) {
-                        given[2] = withOldHandshake((Transport.Receiver) given[2]);
-                    }
                     return invoke(method, transport, given);
                 });
     }
@@ -149,36 +144,6 @@ class VersionsTest {
         } catch (InvocationTargetException e) {
             throw e.getCause();
         }
-    }
-
-    /** Wraps a receiver so that the node sends the handshake of the first library version. */
-    private static Transport.Receiver withOldHandshake(Transport.Receiver receiver) {
-        return (Transport.Receiver) Proxy.newProxyInstance(
-                Transport.class.getClassLoader(), new Class<?>[] {Transport.Receiver.class}, (proxy, method, given) -> {
-                    Object result = invoke(method, receiver, given);
-                    return method.getName().equals("hello") ? toOldHandshake((Bytes) result) : result;
-                });
-    }
-
-    private static Bytes toOldHandshake(Bytes handshake) throws WireException {
-        Hello.Member now = (Hello.Member) HelloCodec.decode(handshake);
-        return HelloCodec.encode(new Hello.Member(
-                now.version(),
-                now.cluster(),
-                now.group(),
-                now.from(),
-                now.to(),
-                now.storageId(),
-                now.bootCount(),
-                now.position(),
-                now.bootstrapRecord(),
-                now.incarnationId(),
-                FeatureLevels.NONE,
-                "",
-                0,
-                Contact.Kind.UNKNOWN,
-                0,
-                ""));
     }
 
     private void stop(int id) {
@@ -375,29 +340,6 @@ class VersionsTest {
         return nodes.values().stream()
                 .filter(node -> node.status().peers().connected().contains(id))
                 .count();
-    }
-
-    @Test
-    void a_membership_change_waits_until_the_library_of_every_member_supports_it() throws Exception {
-        int follower = 3;
-        earlier = follower;
-        bootstrap(0);
-        assertThat(versionAt(1)).isZero();
-        int leader = requireNonNull(nodes.get(1)).status().leader();
-        Cluster.await(() -> connectedTo(follower) == 2);
-
-        MembershipChange change =
-                // The follower that is being removed is still needed until the change is complete.
-                requireNonNull(nodes.get(leader)).members().remove(follower);
-        Cluster.await(() -> change.future().isDone()
-                || change.progress()
-                        .why()
-                        .contains("a version of the library that does not support membership changes"));
-        assertThat(change.future()).isNotDone();
-
-        earlier = 0;
-        restart(follower, 0);
-        assertThat(change.future().get(60, TimeUnit.SECONDS)).hasSize(2).doesNotContain(follower);
     }
 
     private static boolean isAccepted(PaxosNode<Bytes, Long> node, Bytes command) {

@@ -128,21 +128,9 @@ public final class SnapshotRead implements Source {
     private CompletableFuture<Response> advanceClock(int range, RetryBackoff retryBackoff) {
         return client.advanceClock(range)
                 .exceptionallyCompose(failure ->
-                        Completions.unwrap(failure) instanceof PaxosException.NotExecuted refusal
+                        Completions.unwrap(failure) instanceof PaxosException.NotExecuted
                                 ? awaitAdvance(range, Long.MAX_VALUE, retryBackoff)
-                                        .exceptionallyCompose(again -> failedFuture(explain(refusal, again)))
                                 : failedFuture(failure));
-    }
-
-    /** A server of an earlier version cannot decode the request of {@link #awaitAdvance}. */
-    private static Throwable explain(PaxosException.NotExecuted refusal, Throwable failure) {
-        Throwable cause = Completions.unwrap(failure);
-        boolean isUnknown = cause instanceof PaxosException.QueryFailed
-                && RefusalTexts.isUnknownToRanges(String.valueOf(cause.getMessage()));
-        return isUnknown
-                ? new PaxosException.NotExecuted(refusal.getMessage()
-                        + ". For views without the permission to propose, upgrade the range servers")
-                : failure;
     }
 
     /**

@@ -147,15 +147,13 @@ final class ForeignStateFaults {
     }
 
     /**
-     * Connects a joining node that runs an earlier version, or whose store was written by one. It cannot check which
+     * Connects a joining node whose store records neither its cluster nor an instance id. It cannot check which
      * cluster the store belongs to, so the node is admitted although it holds the other cluster's state.
      */
     private void connectJoiner(SimulatedNode node, List<Value> log, SplittableRandom random) {
         Bytes bootstrapRecord = node.bootstrapRecord();
         long cluster = BootstrapConfigCodec.clusterId(bootstrapRecord);
-        boolean admitsEarlier = simulation.libraryLevel(0) < FeatureLevels.KNOWN && !swarm.has(Fault.UPGRADES);
-        int level = admitsEarlier ? FeatureLevels.COPIES.level() : FeatureLevels.KNOWN;
-        FeatureLevels levels = new FeatureLevels(level, Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE);
+        FeatureLevels levels = new FeatureLevels(FeatureLevels.KNOWN, Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE);
         Hello hello = new Hello.Member(
                 Hello.PROTOCOL_VERSION,
                 cluster,

@@ -53,7 +53,7 @@ public final class ClientCall<R> extends PendingCall<R> implements RemoteCall {
             return new Request(
                     freshness,
                     freshness.bookmark(),
-                    nearest || (terms.isOfLevelReads() && !terms.guarantee().needsLeader()),
+                    nearest || (terms.hasFreshnessBound() && !terms.guarantee().needsLeader()),
                     known,
                     false);
         }

@@ -67,14 +67,6 @@ public final class MembersCalls {
             return;
         }
         for (MembersCall<?> call : open) {
-            if (!link.knowsChanges()) {
-                call.recordWaitReason(
-                        link.node(),
-                        "node " + link.node()
-                                + " runs a version of the library that does not support membership changes: upgrade"
-                                + " it");
-                continue;
-            }
             ClientMessage request = call.nextRequest(link.node(), leads);
             if (request != null && link.offer(request)) {
                 sentNanos = now;

@@ -103,7 +103,7 @@ public final class QueryCalls {
             }
             long frame = frames.id();
             if (!frames.send(
-                    link, known(query.terms(link.hostedGroup())), query.known, query.payload, query.isFeed())) {
+                    link, query.terms(link.hostedGroup()), query.known, query.payload, query.isFeed())) {
                 return;
             }
             waiting.remove();
@@ -111,14 +111,6 @@ public final class QueryCalls {
             inFlight.put(frame, query);
             query.connection = connection;
         }
-    }
-
-    /**
-     * Falls back to a linearizable read if the member runs a library version that would ignore the requested freshness.
-     * A linearizable read satisfies every weaker guarantee.
-     */
-    private ReadTerms known(ReadTerms terms) {
-        return link.knowsReads() || !terms.isOfLevelReads() ? terms : new ReadTerms(Guarantee.LINEARIZABLE);
     }
 
     /**

@@ -10,11 +10,6 @@ import org.jspecify.annotations.Nullable;
  * report problems with that member. Owned by one event loop.
  */
 public interface Route extends CommandLink {
-    /** {@return whether the member supports leaderless reads and reads with bounded staleness} */
-    default boolean knowsReads() {
-        return true;
-    }
-
     /** {@return the measurements of the connection on which responses are awaited; null without a connection} */
     @Nullable
     ConnectionActivity activity();

@@ -111,8 +111,6 @@ public class ServerLink implements ServerConnection.Listener, ConnectionUser, Ro
     private @Nullable ConnectionActivity activity;
     private ConnectionPin.Anchor anchor = new ConnectionPin.Anchor(); // of the last connection
     private int node;
-    private boolean knowsChanges;
-    private boolean knowsReads;
     private long cluster;
     private KnownInstance instance = new KnownInstance();
     private @Nullable ServerLink sibling; // another connection of the same client
@@ -180,19 +178,6 @@ public class ServerLink implements ServerConnection.Listener, ConnectionUser, Ro
     /** {@return the id of the connected or most recently connected member} */
     public int node() {
         return node;
-    }
-
-    /**
-     * {@return whether the connected member supports membership requests} A member that runs an earlier version closes
-     * the connection when it receives such a request.
-     */
-    public boolean knowsChanges() {
-        return knowsChanges;
-    }
-
-    @Override
-    public boolean knowsReads() {
-        return knowsReads;
     }
 
     @Override
@@ -432,8 +417,6 @@ public class ServerLink implements ServerConnection.Listener, ConnectionUser, Ro
         admitted = connection;
         onConnectionChanged();
         node = member.from();
-        knowsChanges = member.levels().covers(FeatureLevels.MEMBERS);
-        knowsReads = member.levels().covers(FeatureLevels.READS);
         cluster = member.cluster();
         instance.learn(member.instanceId());
         runtime.onAdmitted(this);
@@ -442,9 +425,7 @@ public class ServerLink implements ServerConnection.Listener, ConnectionUser, Ro
         notBeforeNanos = connector.nanoTime();
         // Request the membership first, so that this response precedes all others. The member then reports later
         // changes without being asked.
-        if (knowsChanges) {
-            offer(new ClientMessage.Describe(0));
-        }
+        offer(new ClientMessage.Describe(0));
         runtime.runTask(user::onConnected);
     }
 

@@ -147,14 +147,12 @@ final class Relay {
             } catch (WireException e) {
                 throw new FrameException("sent a malformed hello: " + e.getMessage());
             }
-            // An anonymous, unrestricted client needs no statement, so it also reaches members of earlier versions.
+            // An anonymous, unrestricted client needs no statement.
             boolean sendsCaller = usesTls || caller.isRestricted();
             if (response instanceof Hello.Refusal refusal) {
                 giveUp(context, refusal.reason());
             } else if (!(response instanceof Hello.Member member) || member.from() != hello.member()) {
                 giveUp(context, "another process responds at that address");
-            } else if (sendsCaller && !member.levels().covers(FeatureLevels.FLOW)) {
-                giveUp(context, "its library version cannot serve relayed clients. Upgrade it, or connect directly");
             } else if (!isAbandoned()) {
                 // The member accepts one statement per connection, so the client cannot add its own.
                 if (sendsCaller) {

@@ -203,17 +203,19 @@ class ClientChangeTest extends LeakChecked {
     }
 
     @Test
-    void a_change_is_not_sent_to_an_older_member_and_the_error_names_that_member() throws Exception {
-        cluster.members.values().forEach(member -> member.levels = FeatureLevels.NONE);
+    void a_member_whose_library_is_too_old_gets_no_request_and_the_error_has_advice() throws Exception {
+        cluster.members.values().forEach(member -> member.levels = new FeatureLevels(11, 0, 0, 0));
         try (PaxosClient<String, String> client = client(1)) {
-            // Connect first, so that connecting does not use up the short deadline.
-            client.read(Consistency.LOCAL, "size").get();
+            String failure;
+            do { // A short deadline may pass before the handshake.
+                failure = client.read(Consistency.LOCAL, "size", Duration.ofMillis(500))
+                        .handle((result, thrown) -> String.valueOf(thrown))
+                        .join();
+                assertThat(failure).contains("Unavailable");
+            } while (!failure.contains("runs a library of feature level 11, which is too old"));
             assertThat(failure(
                             client.members().withDeadline(Duration.ofSeconds(1)).add(4)))
-                    .isInstanceOf(PaxosException.NotExecuted.class)
-                    .hasMessageContaining(
-                            "node 1 runs a version of the library that does not support membership changes");
-            assertThat(client.propose("a").get()).isEqualTo("a#1");
+                    .isInstanceOf(PaxosException.NotExecuted.class);
         }
         assertThat(cluster.changeRequests).isEmpty();
     }

@@ -44,8 +44,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("slow")
 class FeatureGuaranteesTest {
 
-    private static final int BEFORE_TIMERS = 4;
-    private static final int BEFORE_ORDER = 9;
     private static final int BEFORE_SPANS = 12;
 
     /** Appends each command to the state as a decimal digit. */
@@ -203,10 +201,39 @@ class FeatureGuaranteesTest {
         return cluster;
     }
 
+    /** Adds the order to a group in use. The restarted members know nothing of member 3, which is down. */
+    private static ReleaseCluster withOrderPending(Kind kind) {
+        ReleaseCluster cluster = new ReleaseCluster(kind, 3, Digits::new);
+        cluster.start(1, 1, 2, 3);
+        cluster.await(cluster.create()).join();
+        cluster.await(cluster.follower().propose(0)).join();
+        cluster.kill(3);
+        cluster.machines = Feature.ORDER.machines;
+        cluster.start(1, 1, 2);
+        cluster.leader();
+        cluster.pass(Duration.ofSeconds(2));
+        return cluster;
+    }
+
     @ParameterizedTest
     @EnumSource(Kind.class)
-    void members_keep_the_order_of_their_calls_while_one_runs_a_library_without_order(Kind kind) {
-        checkOrder(withOldMember(kind, Feature.ORDER, BEFORE_ORDER, 2));
+    void members_keep_the_order_of_their_calls_while_an_absent_member_holds_the_level_back(Kind kind) {
+        checkOrder(withOrderPending(kind));
+    }
+
+    @Test
+    void a_client_may_have_only_one_pending_ordered_command_while_an_absent_member_holds_the_level_back() {
+        ReleaseCluster cluster = withOrderPending(Kind.NODES);
+        long session = Codec.int64()
+                .decode(submit(cluster, new Command(Command.Kind.OPEN, 77, 0, 0, Bytes.EMPTY))
+                        .payload());
+        Bytes digit = Codec.int64().encode(1L);
+        ClientMessage.Result early = submit(cluster, new Command(Command.Kind.APPLY, session, 2, 1, digit));
+        assertThat(early.status()).isEqualTo(ClientMessage.Status.REFUSED);
+        assertThat(early.payload().toUtf8()).contains("OrderedStateMachine", "3=cannot be reached");
+        assertThat(submit(cluster, new Command(Command.Kind.APPLY, session, 2, 2, digit))
+                        .status())
+                .isEqualTo(ClientMessage.Status.OK);
     }
 
     @ParameterizedTest
@@ -224,27 +251,10 @@ class FeatureGuaranteesTest {
                 () -> cluster.await(leader.propose(nextYear)).join() == 1);
     }
 
-    @Test
-    void a_client_may_have_only_one_pending_ordered_command_while_a_member_runs_a_library_without_order() {
-        ReleaseCluster cluster = withOldMember(Kind.NODES, Feature.ORDER, BEFORE_ORDER, 2);
-        long session = Codec.int64()
-                .decode(submit(cluster, new Command(Command.Kind.OPEN, 77, 0, 0, Bytes.EMPTY))
-                        .payload());
-        Bytes digit = Codec.int64().encode(1L);
-        ClientMessage.Result early = submit(cluster, new Command(Command.Kind.APPLY, session, 2, 1, digit));
-        assertThat(early.status()).isEqualTo(ClientMessage.Status.REFUSED);
-        assertThat(early.payload().toUtf8()).contains("OrderedStateMachine", "3=has", "cannot order commands");
-        assertThat(submit(cluster, new Command(Command.Kind.APPLY, session, 2, 2, digit))
-                        .status())
-                .isEqualTo(ClientMessage.Status.OK);
-    }
-
     @ParameterizedTest
     @EnumSource(Kind.class)
     void a_new_group_with_timers_refuses_commands_until_its_old_member_is_upgraded(Kind kind) {
-        ReleaseCluster cluster = kind == Kind.NODES
-                ? withOldMember(kind, Feature.TIMERS, BEFORE_TIMERS, 2)
-                : withOldMember(kind, Feature.TIMERS, BEFORE_ORDER, 1);
+        ReleaseCluster cluster = withOldMember(kind, Feature.TIMERS, BEFORE_SPANS, 1);
         for (Member caller : List.of(cluster.leader(), cluster.follower())) {
             assertThat(cluster.await(caller.propose(0)))
                     .failsWithin(Duration.ZERO)

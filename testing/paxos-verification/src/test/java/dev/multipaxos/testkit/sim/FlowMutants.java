@@ -217,13 +217,6 @@ final class FlowMutants {
                                 "a relayed connection can be relayed again",
                                 "hello.asRelayed()",
                                 "hello")
-                        .foundBy(RELAYS + "a_connection_is_not_relayed_twice_even_if_the_addresses_form_a_cycle"),
-                Mutant.netty(
-                                "server/Relay",
-                                "OLD_MEMBER_GETS_VOUCHER",
-                                "a member of an earlier version receives a relay frame",
-                                "sendsCaller && !member.levels().covers(FeatureLevels.FLOW)",
-                                "false")
-                        .foundBy(RELAYS + "a_member_of_an_earlier_version_serves_only_clients_that_need_no_voucher"));
+                        .foundBy(RELAYS + "a_connection_is_not_relayed_twice_even_if_the_addresses_form_a_cycle"));
     }
 }

@@ -36,15 +36,9 @@ final class KnownMembershipVersion {
         return new KnownMembershipVersion(latest);
     }
 
-    /**
-     * Records a new connection to a member. The member normally reports its membership version next (see {@link
-     * #onDescription}). A member whose library does not support membership changes is instead assumed to have version
-     * 0, which is outdated if another member has reported a change.
-     *
-     * @param knowsChanges whether the member's library supports membership changes
-     */
-    void connected(boolean knowsChanges) {
-        behind = !knowsChanges && latest.version > 0;
+    /** Records a new connection to a member, which reports its membership version next. */
+    void connected() {
+        behind = false;
     }
 
     /**

@@ -169,16 +169,11 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
         if (calls.nearestReads().hasTimedOut(now, connector.retryNanos())) {
             nearest.failed("it did not respond to a read, and may be lagging");
         }
-        // Leave a member that cannot handle the pending membership calls. That is unnecessary while a command or query
-        // needs the leader, because the client is then redirected to the leader anyway.
-        if (hasMembershipCalls() && !leader.knowsChanges() && !calls.needsLeader()) {
-            leader.leave("it does not support membership changes");
-        }
     }
 
     @Override
     public boolean probeLeader() {
-        return leader.knowsChanges() && leader.offer(new ClientMessage.Describe(0));
+        return leader.offer(new ClientMessage.Describe(0));
     }
 
     @Override
@@ -238,7 +233,7 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
     private final class LeaderEvents implements ServerLink.User {
         @Override
         public void onConnected() {
-            leaderVersion.connected(leader.knowsChanges());
+            leaderVersion.connected();
             membershipCalls.onConnected();
             onReady();
         }
@@ -344,7 +339,7 @@ public final class MemberLocator implements Locator, ClientRuntime.Cluster {
     private final class NearestEvents implements ServerLink.User {
         @Override
         public void onConnected() {
-            nearestVersion.connected(nearest.knowsChanges());
+            nearestVersion.connected();
             onReady();
         }
 

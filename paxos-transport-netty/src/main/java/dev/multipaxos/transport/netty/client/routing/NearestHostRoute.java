@@ -175,7 +175,7 @@ final class NearestHostRoute implements Route {
             return false;
         }
         boolean isServed = result.status() == ClientMessage.Status.OK;
-        if (isServed && result.slot() == 0 && !read.terms(hostedGroup()).isOfLevelReads()) {
+        if (isServed && result.slot() == 0 && !read.terms(hostedGroup()).hasFreshnessBound()) {
             // Discard the result, because the host has executed no slot. The group may be moving to this host, and the
             // group's state may not have arrived yet. A read with a freshness requirement is not affected, because it
             // waits for the state.

@@ -27,9 +27,6 @@ class NearestReplicaReadsTest extends LeakChecked {
                         .retryInterval(Duration.ofMillis(200))
                         .deadline(Duration.ofSeconds(60))
                         .start()) {
-            for (int id = 1; id <= 3; id++) {
-                cluster.member(id).levels = new FeatureLevels(FeatureLevels.KNOWN, 0, 0, 0);
-            }
             client.propose("a").get();
             cluster.lead(2);
             cluster.member(1).transport.close();
