@@ -57,7 +57,6 @@
     <module>examples/metadata</module>
     <module>examples/spring-boot</module>
     <module>benchmarks</module>
-    <module>testing/slowest-tests</module>
   </modules>
 
   <properties>
@@ -108,6 +107,7 @@
     <!-- Generated code rejects a runtime that is older than its protoc, so this is the oldest supported protobuf-java. -->
     <protoc.version>4.28.3</protoc.version>
     <rocksdb.version>11.14.0</rocksdb.version>
+    <commons-io.version>2.22.0</commons-io.version>
     <sqlite.version>3.55.0.0</sqlite.version>
     <slf4j.version>2.0.20</slf4j.version>
     <!-- The oldest supported versions. The library shares its application's class path, where Spring Boot 3.5 and gRPC put Netty 4.1, and Hadoop puts SLF4J 1.7. The transport is also tested with them, and NettyVersion checks the first. -->
@@ -238,6 +238,11 @@
         <groupId>org.xerial</groupId>
         <artifactId>sqlite-jdbc</artifactId>
         <version>${sqlite.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>commons-io</groupId>
+        <artifactId>commons-io</artifactId>
+        <version>${commons-io.version}</version>
       </dependency>
       <dependency>
         <groupId>org.jspecify</groupId>

@@ -6,6 +6,7 @@ module dev.multipaxos.sql {
     requires transitive dev.multipaxos.transport.netty;
     requires dev.multipaxos.storage;
     requires com.google.protobuf;
+    requires org.apache.commons.io;
     requires org.slf4j;
     requires org.xerial.sqlitejdbc;
 

@@ -5,7 +5,6 @@
     </encoder>
   </appender>
   <!-- these tests stop nodes on purpose -->
-  <logger name="dev.multipaxos.runtime.group.NodeRuntime" level="OFF"/>
   <logger name="dev.multipaxos.runtime.host.HostLoop" level="OFF"/>
   <logger name="dev.multipaxos.runtime.host.HostedGroup" level="OFF"/>
   <!-- frames that come before their sender is known are dropped, which the simulator brings about all the time -->

@@ -1,5 +1,6 @@
 package dev.multipaxos.tools;
 
+import dev.multipaxos.util.TextFiles;
 import dev.multipaxos.transport.netty.Tls;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,10 +38,10 @@ enum KeySource {
                             + variable);
         }
         try {
-            return parse(Files.readString(path), file.place());
+            return parse(TextFiles.read(path), file.place());
         } catch (IOException e) {
             throw new CommandFailed(
-                    CommandFailed.USAGE, file.place() + " cannot be read as UTF-8 text: " + CommandFailed.text(e));
+                    CommandFailed.USAGE, file.place() + " cannot be read: " + CommandFailed.text(e));
         }
     }
 

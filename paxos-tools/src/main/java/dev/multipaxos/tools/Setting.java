@@ -1,5 +1,6 @@
 package dev.multipaxos.tools;
 
+import dev.multipaxos.util.Durations;
 import dev.multipaxos.util.TypingMistake;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -20,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  */
 record Setting(String value, String place, Path directory) {
 
-    private static final Pattern DURATION = Pattern.compile("(\\d{1,9}(?:\\.\\d{1,9})?)\\s*([a-z]*)");
     private static final Duration DURATION_MAX = Duration.ofDays(1);
 
     static Setting ofOption(String name, String value) {
@@ -66,22 +66,17 @@ record Setting(String value, String place, Path directory) {
 
     /** {@return the value as a duration} A number without a unit means seconds. */
     Duration duration() {
-        Matcher parts = DURATION.matcher(value.toLowerCase(Locale.ROOT));
-        double millis = parts.matches() ? Double.parseDouble(parts.group(1)) * millisOf(parts.group(2)) : 0;
-        if (!(millis >= 1 && millis <= DURATION_MAX.toMillis())) {
-            throw wrong("is not a duration from 1ms to 24h: use 10 or 10s for ten seconds, 500ms, 5m, 1h");
+        String problem = "is not a duration from 1ms to 24h: use 10 or 10s for ten seconds, 500ms, 5m, 1h";
+        Duration duration;
+        try {
+            duration = Durations.parse(value.matches("[\\d.]+") ? value + "s" : value);
+        } catch (IllegalArgumentException e) {
+            throw wrong(problem);
         }
-        return Duration.ofMillis(Math.round(millis));
-    }
-
-    private static long millisOf(String unit) {
-        return switch (unit) {
-            case "ms" -> 1;
-            case "", "s", "sec", "second", "seconds" -> 1_000;
-            case "m", "min", "minute", "minutes" -> 60_000;
-            case "h", "hour", "hours" -> 3_600_000;
-            default -> 0;
-        };
+        if (duration.toMillis() == 0 || duration.compareTo(DURATION_MAX) > 0) {
+            throw wrong(problem);
+        }
+        return duration;
     }
 
     /** {@return the value as a positive integer} */

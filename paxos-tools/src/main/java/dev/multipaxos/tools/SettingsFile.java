@@ -1,5 +1,6 @@
 package dev.multipaxos.tools;
 
+import dev.multipaxos.util.TextFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -44,7 +45,7 @@ final class SettingsFile {
         Map<String, Setting> settings = new HashMap<>();
         for (int i = 0; i < lines.size(); i++) {
             String line =
-                    lines.get(i).replace("\uFEFF", "").replace('\u00A0', ' ').strip();
+                    lines.get(i).replace('\u00A0', ' ').strip();
             if (line.isEmpty() || line.startsWith("#") || line.startsWith("!") || line.startsWith(";")) {
                 continue;
             }
@@ -68,24 +69,11 @@ final class SettingsFile {
     }
 
     private static List<String> lines(Path file) {
-        byte[] bytes;
         try {
-            bytes = Files.readAllBytes(file);
+            return TextFiles.read(file).lines().toList();
         } catch (IOException e) {
             throw wrong("the settings in " + file + " cannot be read: " + CommandFailed.text(e));
         }
-        // PowerShell and Notepad may save UTF-16, with a byte order mark.
-        int mark = bytes.length < 2 ? 0 : ByteBuffer.wrap(bytes).getChar();
-        Charset charset = mark == 0xFEFF || mark == 0xFFFE ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
-        CharBuffer text = CharBuffer.allocate(bytes.length);
-        boolean isMalformed =
-                charset.newDecoder().decode(ByteBuffer.wrap(bytes), text, true).isError();
-        String decoded = text.flip().toString();
-        if (isMalformed) {
-            throw wrong(
-                    file + ", line " + (decoded + ".").lines().count() + " is not valid UTF-8: save the file as UTF-8");
-        }
-        return decoded.lines().toList();
     }
 
     /** {@return a value without its quotes, and without the comment after it} */

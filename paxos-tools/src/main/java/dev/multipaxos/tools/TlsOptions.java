@@ -1,5 +1,6 @@
 package dev.multipaxos.tools;
 
+import dev.multipaxos.util.TextFiles;
 import dev.multipaxos.transport.netty.Tls;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -223,8 +224,7 @@ final class TlsOptions {
 
     private static String password(Setting setting) {
         try {
-            return Files.readString(setting.path())
-                    .replace("\uFEFF", "")
+            return TextFiles.read(setting.path())
                     .lines()
                     .findFirst()
                     .orElse("");

@@ -93,13 +93,11 @@ class ConnectionTest {
             })
     void a_value_excludes_its_surrounding_quotes_and_a_trailing_comment(String written, String value)
             throws IOException {
-        for (Charset charset : List.of(UTF_8, UTF_16LE, UTF_16BE)) {
             Path file = Files.writeString(
-                    directory.resolve("settings"), "\uFEFFat = # none\r\nkey-store = " + written + "\r\n", charset);
+                    directory.resolve("settings"), "\uFEFFat = # none\r\nkey-store = " + written + "\r\n");
             assertThat(SettingsFile.read(file, NAMES).values())
                     .map(Setting::value)
                     .containsExactly(value);
-        }
     }
 
     @ParameterizedTest
@@ -139,7 +137,7 @@ class ConnectionTest {
     @Test
     void a_settings_file_that_is_missing_or_not_utf8_is_reported() throws IOException {
         Path file = Files.write(directory.resolve("latin"), "# für uns".getBytes(ISO_8859_1));
-        assertThatThrownBy(() -> SettingsFile.read(file, NAMES)).hasMessageContaining("is not valid UTF-8");
+        assertThatThrownBy(() -> SettingsFile.read(file, NAMES)).hasMessageContaining("is not UTF-8 text");
         CommandOutput result =
                 paxos("members", "--config", directory.resolve("nowhere").toString());
         assertThat(result.code()).isEqualTo(2);

@@ -1,5 +1,6 @@
 package dev.multipaxos.ranges;
 
+import dev.multipaxos.wire.Names;
 import com.google.protobuf.ByteString;
 import dev.multipaxos.Codec;
 import dev.multipaxos.bytes.Bytes;
@@ -53,7 +54,7 @@ public final class Table<K, V> {
     final @Nullable Cache cache;
 
     Table(Ranges ranges, String name, Codec<K> keys, Codec<V> values) {
-        this(ranges, checkName(name), keys, values, null);
+        this(ranges, Names.check("table", name, NAME_BYTES_MAX), keys, values, null);
     }
 
     private Table(Ranges ranges, String name, Codec<K> keys, Codec<V> values, @Nullable Cache cache) {
@@ -63,26 +64,6 @@ public final class Table<K, V> {
         this.values = Objects.requireNonNull(values, "values");
         this.span = new Span(ByteString.copyFromUtf8(name + '\0'), ByteString.copyFromUtf8(name + '\1'));
         this.cache = cache;
-    }
-
-    /** Rejects invisible characters, because two names that look the same would otherwise be different tables. */
-    private static String checkName(String name) {
-        int bytes = Bytes.utf8(Objects.requireNonNull(name, "name")).length();
-        if (bytes == 0 || bytes > NAME_BYTES_MAX) {
-            throw new IllegalArgumentException(
-                    "a table name must be 1 to " + NAME_BYTES_MAX + " bytes long, but has " + bytes);
-        }
-        if (Character.isSpaceChar(name.charAt(0))
-                || Character.isSpaceChar(name.charAt(name.length() - 1))
-                || name.codePoints()
-                        .anyMatch(letter -> Character.isISOControl(letter)
-                                || letter == 0xfeff
-                                || Character.getType(letter) == Character.SURROGATE)) {
-            throw new IllegalArgumentException("the table name " + PeerText.quoted(name)
-                    + " must not contain a control character, a byte-order mark or an unpaired surrogate,"
-                    + " or start or end with a space");
-        }
-        return name;
     }
 
     /** {@return the table name} */

@@ -250,7 +250,7 @@ class RangesTest {
         for (String name : List.of("", " a", "a\n", "\ufeffa", "a\0b", "x".repeat(256))) {
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> servers.numbers(name))
-                    .withMessageContaining("table name");
+                    .withMessageContaining("name of a table");
         }
         Thread.currentThread().interrupt();
         assertThatThrownBy(() -> table.put("a", 1L)).isInstanceOf(PaxosException.Unavailable.class);

@@ -1,5 +1,6 @@
 package dev.multipaxos.settings;
 
+import dev.multipaxos.util.Durations;
 import dev.multipaxos.Limits;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Timing;
@@ -25,11 +26,11 @@ final class Keys {
     }
 
     static final List<Option<Timing, ?>> TIMING = List.of(
-            new Option<>("timing.tick", Parsers::duration, Timing::withTick),
-            new Option<>("timing.heartbeat", Parsers::duration, Timing::withHeartbeat),
-            new Option<>("timing.election-timeout", Parsers::duration, Timing::withElectionTimeout),
-            new Option<>("timing.call-deadline", Parsers::duration, Timing::withCallDeadline),
-            new Option<>("timing.lease", Parsers::duration, Timing::withLease));
+            new Option<>("timing.tick", Durations::parse, Timing::withTick),
+            new Option<>("timing.heartbeat", Durations::parse, Timing::withHeartbeat),
+            new Option<>("timing.election-timeout", Durations::parse, Timing::withElectionTimeout),
+            new Option<>("timing.call-deadline", Durations::parse, Timing::withCallDeadline),
+            new Option<>("timing.lease", Durations::parse, Timing::withLease));
     static final List<Option<Limits, ?>> LIMITS = List.of(
             new Option<>("limits.alpha", Parsers::number, Limits::withAlpha),
             new Option<>("limits.ring", Parsers::number, Limits::withRing),
@@ -47,13 +48,13 @@ final class Keys {
                     Parsers::size,
                     Retention::withUnverifiedSnapshotLogBytes));
     static final List<Option<NettyOptions, ?>> TRANSPORT = List.of(
-            new Option<>("transport.handshake-deadline", Parsers::duration, NettyOptions::withHandshakeDeadline),
-            new Option<>("transport.ping-interval", Parsers::duration, NettyOptions::withPingInterval),
+            new Option<>("transport.handshake-deadline", Durations::parse, NettyOptions::withHandshakeDeadline),
+            new Option<>("transport.ping-interval", Durations::parse, NettyOptions::withPingInterval),
             new Option<>("transport.peer-outbound-bytes-max", Parsers::intSize, NettyOptions::withPeerOutboundBytesMax),
             new Option<>(
                     "transport.client-outbound-bytes-max", Parsers::intSize, NettyOptions::withClientOutboundBytesMax),
             new Option<>("transport.client-connections-max", Parsers::number, NettyOptions::withClientConnectionsMax),
-            new Option<>("transport.bulk-idle", Parsers::duration, NettyOptions::withBulkIdle),
+            new Option<>("transport.bulk-idle", Durations::parse, NettyOptions::withBulkIdle),
             new Option<>("transport.event-loop-threads", Parsers::number, NettyOptions::withEventLoopThreads),
             new Option<>("transport.shares-thread", Parsers::flag, NettyOptions::withSharesThread),
             new Option<>("transport.native-epoll", Parsers::flag, NettyOptions::withNativeEpoll));

@@ -11,24 +11,10 @@ import java.util.regex.Pattern;
 /** Parses the values of settings. Invalid text causes an {@link IllegalArgumentException}. */
 final class Parsers {
     private static final Pattern QUANTITY = Pattern.compile("(\\d+(?:\\.\\d+)?)\\s*([a-z]*)");
-    private static final Map<String, Long> MILLIS =
-            Map.of("ms", 1L, "s", 1_000L, "m", 60_000L, "h", 3_600_000L, "d", 86_400_000L);
     private static final Map<String, Long> BYTES =
             Map.of("", 1L, "b", 1L, "kib", 1L << 10, "mib", 1L << 20, "gib", 1L << 30);
 
     private Parsers() {}
-
-    static Duration duration(String text) {
-        String expected = "a duration in ms, s, m, h or d, such as 10s, or in ISO 8601, such as PT10S";
-        if (!text.matches("(?i)P[^-]*")) {
-            return Duration.ofMillis(quantity(text, MILLIS, expected));
-        }
-        try {
-            return Duration.parse(text);
-        } catch (DateTimeParseException e) {
-            throw new IllegalArgumentException("expected " + expected, e);
-        }
-    }
 
     static long size(String text) {
         // Kubernetes writes 64Mi, and Spring writes 64MB for the same size.

@@ -1,5 +1,6 @@
 package dev.multipaxos.settings;
 
+import dev.multipaxos.util.TextFiles;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.CharacterCodingException;
@@ -23,8 +24,8 @@ record PropertiesFile(Map<String, String> values, Set<String> lostBackslash) {
     private static final Pattern NEEDLESS_ESCAPE = Pattern.compile("(?<!\\\\)(\\\\\\\\)*\\\\(?=[^\\\\\\s=:#!tnrfu])");
 
     static PropertiesFile read(Path file) throws IOException {
+        String text = TextFiles.read(file);
         try {
-            String text = Files.readString(file).replaceFirst("^\\x{FEFF}", "");
             Map<String, String> values = parse(text);
             Map<String, String> kept = parse(NEEDLESS_ESCAPE.matcher(text).replaceAll("$0\\\\"));
             return new PropertiesFile(
@@ -33,8 +34,8 @@ record PropertiesFile(Map<String, String> values, Set<String> lostBackslash) {
                             .filter(name ->
                                     kept.containsKey(name) && !kept.get(name).equals(values.get(name)))
                             .collect(Collectors.toSet()));
-        } catch (CharacterCodingException | IllegalArgumentException e) {
-            throw new IOException("cannot read " + file + ": save it as UTF-8, and double each backslash in a path", e);
+        } catch (IllegalArgumentException e) {
+            throw new IOException("cannot read " + file + ": double each backslash in a path", e);
         }
     }
 

@@ -193,8 +193,6 @@ class PaxosSettingsTest {
     @Test
     void valuesAcceptCommonSpellings() {
         assertThat(Parsers.size("64Mi")).isEqualTo(Parsers.size("64 MB")).isEqualTo(64L << 20);
-        assertThat(Parsers.duration("1.5s")).hasMillis(1500).isEqualTo(Parsers.duration("PT1.5S"));
-        assertThat(Parsers.duration("1d")).isEqualTo(Parsers.duration("p1d"));
         assertThat(Parsers.zones("a=1,2, b=3")).containsExactly("a=1,2", "b=3");
     }
 

@@ -1,5 +1,7 @@
 package dev.multipaxos.wire.stored;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
@@ -201,17 +203,14 @@ public final class SnapshotCodec {
     }
 
     private static int readLength(InputStream in) throws IOException {
-        int length = 0;
-        for (int shift = 0; shift < 35; shift += 7) {
-            int next = in.read();
-            if (next < 0) {
-                throw HeaderFields.bad("the snapshot ends where a part of it should begin");
-            }
-            length |= (next & 0x7f) << shift;
-            if (next < 0x80) {
-                return length;
-            }
+        int first = in.read();
+        if (first < 0) {
+            throw HeaderFields.bad("the snapshot ends where a part of it should begin");
         }
-        throw HeaderFields.bad("a length of more than five bytes; this is not a snapshot");
+        try {
+            return CodedInputStream.readRawVarint32(first, in);
+        } catch (InvalidProtocolBufferException e) {
+            throw HeaderFields.invalid("length of a snapshot's part", e);
+        }
     }
 }

@@ -1,5 +1,6 @@
 package dev.multipaxos.storage.crypto;
 
+import dev.multipaxos.util.TextFiles;
 import dev.multipaxos.storage.StorageKeys;
 import java.io.IOException;
 import java.io.InputStream;
@@ -106,13 +107,8 @@ public final class KeyFile implements StorageKeys {
         if (bytes.length > BYTES_MAX) {
             throw new IOException(file + " is too large for a key file: " + FORMAT_HINT);
         }
-        try {
-            CharsetDecoder strict = StandardCharsets.UTF_8.newDecoder(); // Unlike new String(), this rejects bad input.
-            // Files that were concatenated have a byte order mark at the start of each part.
-            return strict.decode(ByteBuffer.wrap(bytes)).toString().replace(BYTE_ORDER_MARK, "");
-        } catch (CharacterCodingException e) {
-            throw new IOException(file + " is not UTF-8 text: save it in that encoding", e);
-        }
+        // Files that were concatenated have a byte order mark at the start of each part.
+        return TextFiles.decode(file, bytes).replace(BYTE_ORDER_MARK, "");
     }
 
     private static @Nullable SecretKey decoded(String text) {

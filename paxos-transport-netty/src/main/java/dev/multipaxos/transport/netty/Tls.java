@@ -126,7 +126,7 @@ public final class Tls {
      * Creates a configuration from PEM files. The files must be protected against changes by untrusted users.
      *
      * <p>Certificates may be PEM or DER, individually or as a PKCS#7 bundle ({@code .p7b}). The key may be PEM or DER,
-     * in PKCS#8 or OpenSSL's traditional format. Text must be UTF-8, or UTF-16 with a byte-order mark. The leaf
+     * in PKCS#8 or OpenSSL's traditional format. Text must be UTF-8. The leaf
      * certificate is the one that matches the key. If several match, the valid one that expires last is used.
      *
      * @param certificates this process's certificate and its intermediates, in any order; other certificates are

@@ -132,12 +132,10 @@ class TlsFilesTest {
         assertThat(read(tls).credentials().certificate()).isEqualTo(signed.certificate());
     }
 
-    /** The formats are UTF-16, escaped line breaks, indented lines, and a missing final newline. */
+    /** The formats are escaped line breaks, indented lines, and a missing final newline. */
     @Test
     void unusual_text_formats_are_read() throws IOException {
         List<Function<String, byte[]>> forms = List.of(
-                text -> ("\uFEFF" + text).getBytes(StandardCharsets.UTF_16LE),
-                text -> text.getBytes(StandardCharsets.UTF_16),
                 text -> text.replace("\n", "\\n").getBytes(StandardCharsets.UTF_8),
                 text -> text.replace("\n", "\n \u00a0\t").getBytes(StandardCharsets.UTF_8),
                 text -> (text.strip() + text.strip()).getBytes(StandardCharsets.UTF_8));
@@ -148,6 +146,15 @@ class TlsFilesTest {
             }
             assertThat(read(tls).credentials().chain()).containsExactly(signed.certificate());
         }
+    }
+
+    @Test
+    void a_file_in_utf_16_is_refused_with_the_remedy() throws IOException {
+        Tls tls = signed.files(directory, authority);
+        Path file = directory.resolve("cert.pem");
+        Files.writeString(file, Files.readString(file), StandardCharsets.UTF_16);
+
+        assertThatThrownBy(() -> read(tls)).hasMessageContainingAll(file.toString(), "save it as UTF-8");
     }
 
     @Test

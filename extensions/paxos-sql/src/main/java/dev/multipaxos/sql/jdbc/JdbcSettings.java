@@ -1,5 +1,6 @@
 package dev.multipaxos.sql.jdbc;
 
+import dev.multipaxos.util.Durations;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.sql.proto.SqlProto;
 import dev.multipaxos.sql.session.Session;
@@ -61,7 +62,6 @@ public final class JdbcSettings {
             "tlsPlainToo");
     private static final List<String> IGNORED = List.of("user", "password");
     private static final Pattern SERVER = Pattern.compile("([\\w.-]+|\\[[\\w:.%]+]):[0-9]{1,5}");
-    private static final Pattern DURATION = Pattern.compile("([1-9][0-9]{0,8})(ms|s|m)");
 
     private enum TransactionMode {
         IMMEDIATE,
@@ -214,16 +214,16 @@ public final class JdbcSettings {
         if (value == null) {
             return Duration.ZERO;
         }
-        Matcher parts = DURATION.matcher(value);
-        if (!parts.matches()) {
-            throw malformed(name, "a positive duration with a unit, such as 500ms, 10s or 2m");
+        Duration duration;
+        try {
+            duration = Durations.parse(value);
+        } catch (IllegalArgumentException e) {
+            throw malformed(name, Durations.FORMAT);
         }
-        long amount = Long.parseLong(parts.group(1));
-        return switch (parts.group(2)) {
-            case "ms" -> Duration.ofMillis(amount);
-            case "s" -> Duration.ofSeconds(amount);
-            default -> Duration.ofMinutes(amount);
-        };
+        if (duration.toMillis() == 0) {
+            throw malformed(name, "a duration of at least 1ms");
+        }
+        return duration;
     }
 
     private @Nullable Tls parseTls() throws SQLException {

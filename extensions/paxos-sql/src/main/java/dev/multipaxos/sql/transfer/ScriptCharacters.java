@@ -1,5 +1,8 @@
 package dev.multipaxos.sql.transfer;
 
+import org.apache.commons.io.Charsets;
+import org.apache.commons.io.ByteOrderMark;
+import org.apache.commons.io.input.BOMInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -23,7 +26,7 @@ final class ScriptCharacters {
     /** The replacement for invalid bytes: a lone low surrogate, which valid input never decodes to. */
     private static final String MARK = String.valueOf(Character.MAX_LOW_SURROGATE);
 
-    private final PushbackInputStream in;
+    private final InputStream in;
     private final char[] buffer = new char[8_192];
     private @Nullable Reader reader;
     private int at;
@@ -32,7 +35,7 @@ final class ScriptCharacters {
     private char previous;
 
     ScriptCharacters(InputStream in) {
-        this.in = new PushbackInputStream(in);
+        this.in = in;
     }
 
     /** {@return the next character, {@link #INVALID} or {@link #END}} */
@@ -71,15 +74,13 @@ final class ScriptCharacters {
 
     private Reader reader() throws IOException {
         if (reader == null) {
-            int first = in.read();
-            if (first >= 0) {
-                in.unread(first);
-            }
-            // A UTF-16 byte order mark starts with 0xFE or 0xFF, and neither occurs in UTF-8. The UTF-16 decoder takes
-            // the byte order from the mark.
-            Charset charset = first == 0xFE || first == 0xFF ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
+            BOMInputStream marked = BOMInputStream.builder()
+                    .setInputStream(in)
+                    .setByteOrderMarks(ByteOrderMark.UTF_16LE, ByteOrderMark.UTF_16BE)
+                    .get();
+            Charset charset = Charsets.toCharset(marked.getBOMCharsetName(), StandardCharsets.UTF_8);
             reader = new InputStreamReader(
-                    in,
+                    marked,
                     charset.newDecoder()
                             .onMalformedInput(CodingErrorAction.REPLACE)
                             .replaceWith(MARK));

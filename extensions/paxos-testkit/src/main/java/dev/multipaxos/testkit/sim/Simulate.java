@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit.sim;
 
+import dev.multipaxos.util.Durations;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -163,10 +164,11 @@ public final class Simulate implements Callable<Integer> {
     }
 
     private static Duration duration(String text) {
-        if (!text.matches("[0-9]{1,6}[smh]")) {
-            throw new TypeConversionException("expected a duration such as 60s, 10m or 2h, not '" + text + "'");
+        try {
+            return Durations.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw new TypeConversionException(e.getMessage() + ", not '" + text + "'");
         }
-        return Duration.parse("PT" + text.toUpperCase(Locale.ROOT));
     }
 
     private void check() {

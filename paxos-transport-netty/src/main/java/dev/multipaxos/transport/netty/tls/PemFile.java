@@ -44,17 +44,11 @@ final class PemFile {
     PemFile(Path path, byte[] content) {
         this.path = path;
         this.content = content;
-        this.text = new String(content, charset(content));
+        this.text = new String(content, StandardCharsets.UTF_8); // The content may be DER, and only the blocks count.
         Matcher block = BLOCK.matcher(text);
         while (block.find()) {
             blocks.add(new Block(block.group(1), block.group(2), !block.group(3).isEmpty()));
         }
-    }
-
-    /** Detects the encoding, because Windows PowerShell writes redirected output as UTF-16 with a byte-order mark. */
-    private static Charset charset(byte[] content) {
-        int mark = content.length < 2 ? 0 : ((content[0] & 0xff) << 8) | (content[1] & 0xff);
-        return mark == 0xfffe || mark == 0xfeff ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
     }
 
     /**
@@ -169,6 +163,6 @@ final class PemFile {
         } else if (text.strip().startsWith(BEGIN_IN_BASE64)) {
             return "it is a PEM file with an extra layer of Base64 encoding; decode it with base64 -d";
         }
-        return "it is neither PEM nor DER";
+        return "it is neither PEM in UTF-8 nor DER; if it is text in another encoding, save it as UTF-8";
     }
 }

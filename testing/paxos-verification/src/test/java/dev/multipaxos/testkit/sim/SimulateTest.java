@@ -72,7 +72,7 @@ class SimulateTest {
                 .contains("Usage: simulate");
         assertThat(command("--seeds", "0")).startsWith("2: ").contains("--seeds must be at least 1, not 0");
         assertThat(command("--threads", "0")).startsWith("2: ").contains("--threads must be at least 1");
-        assertThat(command("--time", "60")).startsWith("2: ").contains("such as 60s");
+        assertThat(command("--time", "60")).startsWith("2: ").contains("such as 10s");
         assertThat(command("--what", "60")).startsWith("2: ").contains("'--what'");
         assertThat(command("--trace")).startsWith("2: ").contains("--trace and --diagram require --seed");
         assertThat(command("--seed", "1", "--seeds", "2")).startsWith("2: ").contains("--seed replays one");
