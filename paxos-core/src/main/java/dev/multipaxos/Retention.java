@@ -25,7 +25,8 @@ import java.util.List;
  *     StateMachine#restore} can read the output of {@link Snapshot#writeTo}. Default 3 GiB. A larger value allows more
  *     time to detect unreadable snapshots, but uses more disk space. With 0, every snapshot is trusted immediately
  */
-public record Retention(long snapshotEveryBytes, long keepBytes, long transferBytesPerSecond, long unverifiedSnapshotLogBytes) {
+public record Retention(
+        long snapshotEveryBytes, long keepBytes, long transferBytesPerSecond, long unverifiedSnapshotLogBytes) {
 
     private static final long MAX = 1L << 50;
 

@@ -30,7 +30,8 @@ import java.util.List;
  *     member might have granted longer leases before the restart, it waits for the duration of those leases instead.
  *     See {@link #LEASE_MARGIN} and {@link Consistency#LEASE} for the clock requirements
  */
-public record Timing(Duration tick, Duration heartbeat, Duration electionTimeout, Duration callDeadline, Duration lease) {
+public record Timing(
+        Duration tick, Duration heartbeat, Duration electionTimeout, Duration callDeadline, Duration lease) {
 
     /**
      * A clock drift that is harmless to leases: a difference of 1% between the rates of two members' clocks. Leases
@@ -156,10 +157,11 @@ public record Timing(Duration tick, Duration heartbeat, Duration electionTimeout
             problems.add("heartbeat " + millis(heartbeat) + " must be at least one tick (" + millis(tick) + ")");
         }
         if (electionTimeout.compareTo(heartbeat.multipliedBy(4)) < 0) {
-            problems.add("electionTimeout " + millis(electionTimeout) + " must be at least 4 × heartbeat (" + millis(heartbeat)
-                    + ")");
+            problems.add("electionTimeout " + millis(electionTimeout) + " must be at least 4 × heartbeat ("
+                    + millis(heartbeat) + ")");
         }
-        if (!lease.isZero() && (lease.compareTo(heartbeat.multipliedBy(2)) < 0 || lease.compareTo(electionTimeout) > 0)) {
+        if (!lease.isZero()
+                && (lease.compareTo(heartbeat.multipliedBy(2)) < 0 || lease.compareTo(electionTimeout) > 0)) {
             problems.add("lease " + millis(lease) + " must be zero, or at least 2 × heartbeat (" + millis(heartbeat)
                     + ") and at most electionTimeout (" + millis(electionTimeout) + ")");
         }

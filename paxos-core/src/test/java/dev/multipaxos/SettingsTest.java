@@ -85,8 +85,9 @@ class SettingsTest {
     void a_lease_must_be_zero_or_between_two_heartbeats_and_the_election_timeout() {
         for (long millis : new long[] {-1, 1, 99, 251}) {
             assertThat(Timing.defaults().withLease(Duration.ofMillis(millis)).problems())
-                    .containsExactly("lease " + millis
-                            + " ms must be zero, or at least 2 × heartbeat (50 ms) and at most electionTimeout (250 ms)");
+                    .containsExactly(
+                            "lease " + millis
+                                    + " ms must be zero, or at least 2 × heartbeat (50 ms) and at most electionTimeout (250 ms)");
         }
         for (long millis : new long[] {0, 100, 250}) {
             assertThat(Timing.defaults().withLease(Duration.ofMillis(millis)).problems())

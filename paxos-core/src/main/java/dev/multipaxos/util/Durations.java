@@ -26,7 +26,8 @@ public final class Durations {
         try {
             if (parts.matches()) {
                 BigDecimal unit = BigDecimal.valueOf(unitOf(parts.group(2)).toNanos());
-                return Duration.ofNanos(new BigDecimal(parts.group(1)).multiply(unit).longValueExact());
+                return Duration.ofNanos(
+                        new BigDecimal(parts.group(1)).multiply(unit).longValueExact());
             } else if (text.matches("(?i)P[^-]*")) {
                 return Duration.ofNanos(Duration.parse(text).toNanos());
             }

@@ -18,7 +18,7 @@ public interface SkippingVisitor extends DurableStorage.RecordVisitor {
     long coveredUpTo(int group);
 
     /**
-     * Previews a record that belongs to no slot. Before the storage omits any record, it shows the visitor the copies
+     * Inspects a record that belongs to no slot. Before the storage omits any record, it shows the visitor the copies
      * that were appended for the last trim. The replay delivers these records again.
      *
      * @return false if the record shows that the visitor needs the whole journal

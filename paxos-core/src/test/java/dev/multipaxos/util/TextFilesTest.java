@@ -18,7 +18,8 @@ class TextFilesTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "\uFEFF"})
     void a_leading_byte_order_mark_is_ignored(String mark) throws IOException {
-        assertThat(TextFiles.read(Files.writeString(directory.resolve("a"), mark + "Zürich\r\n"))).isEqualTo("Zürich\r\n");
+        assertThat(TextFiles.read(Files.writeString(directory.resolve("a"), mark + "Zürich\r\n")))
+                .isEqualTo("Zürich\r\n");
     }
 
     @ParameterizedTest
@@ -26,6 +27,8 @@ class TextFilesTest {
     void another_encoding_is_refused_with_the_file_and_the_remedy(Charset charset) throws IOException {
         Path file = Files.writeString(directory.resolve("a"), "Zürich", charset);
 
-        assertThatIOException().isThrownBy(() -> TextFiles.read(file)).withMessage(file + " is not UTF-8 text: save it in that encoding");
+        assertThatIOException()
+                .isThrownBy(() -> TextFiles.read(file))
+                .withMessage(file + " is not UTF-8 text: save it in that encoding");
     }
 }

@@ -1,9 +1,8 @@
 package dev.multipaxos.tools;
 
-import dev.multipaxos.util.TextFiles;
 import dev.multipaxos.transport.netty.Tls;
+import dev.multipaxos.util.TextFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -40,8 +39,7 @@ enum KeySource {
         try {
             return parse(TextFiles.read(path), file.place());
         } catch (IOException e) {
-            throw new CommandFailed(
-                    CommandFailed.USAGE, file.place() + " cannot be read: " + CommandFailed.text(e));
+            throw new CommandFailed(CommandFailed.USAGE, file.place() + " cannot be read: " + CommandFailed.text(e));
         }
     }
 

@@ -2,11 +2,6 @@ package dev.multipaxos.tools;
 
 import dev.multipaxos.util.TextFiles;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -44,8 +39,7 @@ final class SettingsFile {
                 Objects.requireNonNull(file.toAbsolutePath().getParent(), "a readable file has a parent directory");
         Map<String, Setting> settings = new HashMap<>();
         for (int i = 0; i < lines.size(); i++) {
-            String line =
-                    lines.get(i).replace('\u00A0', ' ').strip();
+            String line = lines.get(i).replace('\u00A0', ' ').strip();
             if (line.isEmpty() || line.startsWith("#") || line.startsWith("!") || line.startsWith(";")) {
                 continue;
             }

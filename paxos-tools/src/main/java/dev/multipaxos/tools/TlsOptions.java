@@ -1,9 +1,8 @@
 package dev.multipaxos.tools;
 
-import dev.multipaxos.util.TextFiles;
 import dev.multipaxos.transport.netty.Tls;
+import dev.multipaxos.util.TextFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -224,10 +223,7 @@ final class TlsOptions {
 
     private static String password(Setting setting) {
         try {
-            return TextFiles.read(setting.path())
-                    .lines()
-                    .findFirst()
-                    .orElse("");
+            return TextFiles.read(setting.path()).lines().findFirst().orElse("");
         } catch (IOException e) {
             throw new CommandFailed(CommandFailed.USAGE, setting.place() + " cannot be read: " + CommandFailed.text(e));
         }

@@ -2,16 +2,12 @@ package dev.multipaxos.tools;
 
 import static dev.multipaxos.tools.CommandOutput.paxos;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_16BE;
-import static java.nio.charset.StandardCharsets.UTF_16LE;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import dev.multipaxos.fixtures.Ports;
 import java.io.IOException;
-import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -93,11 +89,9 @@ class ConnectionTest {
             })
     void a_value_excludes_its_surrounding_quotes_and_a_trailing_comment(String written, String value)
             throws IOException {
-            Path file = Files.writeString(
-                    directory.resolve("settings"), "\uFEFFat = # none\r\nkey-store = " + written + "\r\n");
-            assertThat(SettingsFile.read(file, NAMES).values())
-                    .map(Setting::value)
-                    .containsExactly(value);
+        Path file = Files.writeString(
+                directory.resolve("settings"), "\uFEFFat = # none\r\nkey-store = " + written + "\r\n");
+        assertThat(SettingsFile.read(file, NAMES).values()).map(Setting::value).containsExactly(value);
     }
 
     @ParameterizedTest

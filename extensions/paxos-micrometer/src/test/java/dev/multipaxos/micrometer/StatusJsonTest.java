@@ -57,7 +57,33 @@ class StatusJsonTest {
         Ballot ballot = new Ballot(4, 3);
         Instant time = Instant.ofEpochSecond(9);
         List<SnapshotTransfer> transfers = List.of(new SnapshotTransfer(1, 2, 3, 4, 5));
-        NodeStatus status = NodeStatus.builder().node(1).group(2).role(NodeStatus.Role.FOLLOWER).leader(3).ballot(ballot).chosenUpTo(7).executedSlot(6).clearedUpTo(5).rebuilding(true).snapshotSlot(8).snapshotTime(time).durablePosition(10).disk(DiskSpace.PLENTY).readsPastCache(false).pendingCalls(11).pendingBytes(12).memoryBytes(13).sessions(14).transfers(transfers).connected(List.of(15)).framesDropped(16).port(17).storageId(18).bootCount(19).awaitedFounders(List.of(20)).build();
+        NodeStatus status = NodeStatus.builder()
+                .node(1)
+                .group(2)
+                .role(NodeStatus.Role.FOLLOWER)
+                .leader(3)
+                .ballot(ballot)
+                .chosenUpTo(7)
+                .executedSlot(6)
+                .clearedUpTo(5)
+                .rebuilding(true)
+                .snapshotSlot(8)
+                .snapshotTime(time)
+                .durablePosition(10)
+                .disk(DiskSpace.PLENTY)
+                .readsPastCache(false)
+                .pendingCalls(11)
+                .pendingBytes(12)
+                .memoryBytes(13)
+                .sessions(14)
+                .transfers(transfers)
+                .connected(List.of(15))
+                .framesDropped(16)
+                .port(17)
+                .storageId(18)
+                .bootCount(19)
+                .awaitedFounders(List.of(20))
+                .build();
         Flat flat = new Flat(
                 1,
                 2,

@@ -1,6 +1,5 @@
 package dev.multipaxos.ranges;
 
-import dev.multipaxos.wire.Names;
 import com.google.protobuf.ByteString;
 import dev.multipaxos.Codec;
 import dev.multipaxos.bytes.Bytes;
@@ -10,7 +9,7 @@ import dev.multipaxos.ranges.proto.RangesProto.CounterStep;
 import dev.multipaxos.ranges.proto.RangesProto.Version;
 import dev.multipaxos.ranges.wire.Counters;
 import dev.multipaxos.ranges.wire.Span;
-import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.Names;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;

@@ -1,10 +1,10 @@
 package dev.multipaxos.settings;
 
-import dev.multipaxos.util.Durations;
 import dev.multipaxos.Limits;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Timing;
 import dev.multipaxos.transport.netty.NettyOptions;
+import dev.multipaxos.util.Durations;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;

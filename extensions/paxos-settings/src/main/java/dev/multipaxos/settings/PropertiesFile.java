@@ -3,8 +3,6 @@ package dev.multipaxos.settings;
 import dev.multipaxos.util.TextFiles;
 import java.io.IOException;
 import java.io.StringReader;
-import java.nio.charset.CharacterCodingException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Properties;

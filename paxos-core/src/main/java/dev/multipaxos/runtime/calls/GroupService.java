@@ -1,7 +1,6 @@
 package dev.multipaxos.runtime.calls;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.core.Message;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.spi.Authorizer.Action;
 import dev.multipaxos.wire.ServiceId;

@@ -2,7 +2,6 @@ package dev.multipaxos.runtime.feed;
 
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.core.Message;
 import dev.multipaxos.runtime.calls.Call;
 import dev.multipaxos.runtime.calls.CallEvents;
 import dev.multipaxos.runtime.calls.GroupService;

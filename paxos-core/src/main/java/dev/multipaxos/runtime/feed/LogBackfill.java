@@ -2,7 +2,6 @@ package dev.multipaxos.runtime.feed;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Input;
-import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.SlotRanges;

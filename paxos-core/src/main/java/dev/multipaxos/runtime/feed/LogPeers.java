@@ -2,14 +2,11 @@ package dev.multipaxos.runtime.feed;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Configuration;
-import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.calls.CallEvents;
-import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.LoopEvent;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.peer.PeerNetwork;
-import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.ServiceId;
 import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.Set;
@@ -22,11 +19,7 @@ public final class LogPeers {
     private final PeerNetwork network;
     private long lastId;
 
-    public LogPeers(
-            Replica replica,
-            Mailbox<? extends CallEvents> mailbox,
-            PeerNetwork network,
-            long firstId) {
+    public LogPeers(Replica replica, Mailbox<? extends CallEvents> mailbox, PeerNetwork network, long firstId) {
         this.replica = replica;
         this.mailbox = mailbox;
         this.network = network;

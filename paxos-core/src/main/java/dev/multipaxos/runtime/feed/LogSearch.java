@@ -1,12 +1,10 @@
 package dev.multipaxos.runtime.feed;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.wire.WireException;
-import dev.multipaxos.wire.client.FeedResponse;
 import dev.multipaxos.wire.peer.LogPage;
 import dev.multipaxos.wire.peer.LogRequest;
 import java.util.ArrayDeque;

@@ -22,7 +22,6 @@ import dev.multipaxos.runtime.peer.Outbox;
 import dev.multipaxos.runtime.peer.PeerGate;
 import dev.multipaxos.runtime.startup.Participation;
 import dev.multipaxos.util.OutOfLine;
-import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.stored.LeaseLimit;
 import java.time.Duration;
 import java.util.List;

@@ -40,8 +40,7 @@ final class PeerAssembly {
                 handshake::isLagging,
                 context.environment().links(settings.timing(), context.clock()));
         network = new PeerNetwork(handshake, new PeerGate(handshake, journal, context.mailbox()), addresses, outbox);
-        flow = new FlowControl(
-                outbox, settings.timing(), settings.limits().ring());
+        flow = new FlowControl(outbox, settings.timing(), settings.limits().ring());
         bootstrapBarrier = new BootstrapBarrier(
                 context.identity(),
                 member -> outbox.send(member, new ControlMessage.PinRequest()),

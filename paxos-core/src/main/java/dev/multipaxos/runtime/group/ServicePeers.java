@@ -2,7 +2,6 @@ package dev.multipaxos.runtime.group;
 
 import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.runtime.service.ServiceRequestHandler;
-import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage;
 
 /** Sends the requests and responses of a {@link dev.multipaxos.service.RequestService} to other members. */

@@ -4,7 +4,6 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.runtime.snapshot.Snapshots;
-import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage;
 
 /**

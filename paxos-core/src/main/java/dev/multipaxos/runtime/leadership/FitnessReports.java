@@ -5,7 +5,6 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.leadership.FitnessRules.Candidate;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.PeerNetwork;
-import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage.Fitness;
 import dev.multipaxos.wire.peer.ControlMessage.Fitness.Purpose;
 import java.util.ArrayList;

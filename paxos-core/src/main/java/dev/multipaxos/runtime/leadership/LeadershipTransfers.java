@@ -10,7 +10,6 @@ import dev.multipaxos.runtime.loop.Driver;
 import dev.multipaxos.runtime.loop.StopReason;
 import dev.multipaxos.runtime.peer.PeerLinks;
 import dev.multipaxos.runtime.peer.PeerNetwork;
-import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.ArrayList;
 import java.util.List;

@@ -7,7 +7,6 @@ import dev.multipaxos.runtime.loop.RequestBudget;
 import dev.multipaxos.runtime.metadata.GroupMetadata;
 import dev.multipaxos.runtime.peer.PeerNetwork;
 import dev.multipaxos.wire.Command;
-import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.MetadataUpdate;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;

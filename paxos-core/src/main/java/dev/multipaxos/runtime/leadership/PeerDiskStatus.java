@@ -3,7 +3,6 @@ package dev.multipaxos.runtime.leadership;
 import dev.multipaxos.runtime.loop.Deadlines;
 import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.runtime.peer.PeerNetwork;
-import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.List;
 import java.util.TreeMap;

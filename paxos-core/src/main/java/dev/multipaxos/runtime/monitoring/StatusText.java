@@ -46,7 +46,29 @@ public final class StatusText {
             "", "", GroupStatus.State.OPENING, List.of(), false, 0, Duration.ZERO, 0, 0, 0, Duration.ZERO, null, 0, 0);
 
     private static final HostStatus BLANK_HOST = new HostStatus(
-            0, List.of(), List.of(), 0, 0, 0, 0, 0, 0, 0, 0, Duration.ZERO, List.of(), 0, DiskSpace.PLENTY, true, null, SecurityStatus.NONE, BLANK_NODE, HostStatus.Backlog.NONE, List.of(), List.of(), List.of());
+            0,
+            List.of(),
+            List.of(),
+            0,
+            0,
+            0,
+            0,
+            0,
+            0,
+            0,
+            0,
+            Duration.ZERO,
+            List.of(),
+            0,
+            DiskSpace.PLENTY,
+            true,
+            null,
+            SecurityStatus.NONE,
+            BLANK_NODE,
+            HostStatus.Backlog.NONE,
+            List.of(),
+            List.of(),
+            List.of());
 
     private StatusText() {}
 

@@ -22,11 +22,9 @@ public record Feature(FeatureLevels levels, Awaits awaits, boolean trustsOffline
     /** Timers and the ends of sessions. An older state machine could not handle them. */
     public static final Feature EVENTS = new Feature(FeatureLevels.EVENTS, Awaits.ALWAYS, true);
 
-    public static final Feature SERVICES =
-            new Feature(FeatureLevels.SERVICES, Awaits.ALWAYS, true);
+    public static final Feature SERVICES = new Feature(FeatureLevels.SERVICES, Awaits.ALWAYS, true);
 
-    public static final Feature ORDER =
-            new Feature(FeatureLevels.ORDER, Awaits.FOR_EVENTS, true);
+    public static final Feature ORDER = new Feature(FeatureLevels.ORDER, Awaits.FOR_EVENTS, true);
 
     /** {@return the feature of the hosts' catalog that requires this level of all hosts, for a group type} */
     public static Feature ofHosts(int level) {

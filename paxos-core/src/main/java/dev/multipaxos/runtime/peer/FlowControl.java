@@ -15,12 +15,10 @@ import dev.multipaxos.core.Message.TakeOver;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.loop.Driver;
-import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage.ResponsePending;
 import dev.multipaxos.wire.peer.PeerCodec;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -2,7 +2,6 @@ package dev.multipaxos.runtime.peer;
 
 import dev.multipaxos.core.Register;
 import dev.multipaxos.wire.Contact;
-import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage;
 import java.util.ArrayList;
 import java.util.List;

@@ -132,7 +132,7 @@ public final class ServiceRequestHandler implements Deadlines.Task {
     }
 
     private void send(int to, ServiceResponse response) {
-            parts.peers().send(to, response); // if the response is lost, the member repeats its request
+        parts.peers().send(to, response); // if the response is lost, the member repeats its request
     }
 
     private void finish(Request request, ServiceResponse response) {

@@ -1,8 +1,8 @@
 package dev.multipaxos.wire.stored;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;

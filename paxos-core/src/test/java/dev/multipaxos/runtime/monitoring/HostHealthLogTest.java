@@ -1,7 +1,5 @@
 package dev.multipaxos.runtime.monitoring;
 
-import dev.multipaxos.NodeStatus;
-import dev.multipaxos.SecurityStatus;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
@@ -10,6 +8,8 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.multipaxos.HostStatus;
 import dev.multipaxos.NodeHealth;
+import dev.multipaxos.NodeStatus;
+import dev.multipaxos.SecurityStatus;
 import dev.multipaxos.spi.DiskSpace;
 import java.time.Duration;
 import java.util.List;
@@ -29,7 +29,13 @@ class HostHealthLogTest {
     private int seconds;
 
     private NodeHealth health() {
-        NodeStatus catalog = NodeStatus.builder().node(1).role(inTouch.isEmpty() ? NodeStatus.Role.FOLLOWER : NodeStatus.Role.LEADER).leader(inTouch.isEmpty() ? 0 : 1).members(List.of(1, 2, 3), true).connected(inTouch).build();
+        NodeStatus catalog = NodeStatus.builder()
+                .node(1)
+                .role(inTouch.isEmpty() ? NodeStatus.Role.FOLLOWER : NodeStatus.Role.LEADER)
+                .leader(inTouch.isEmpty() ? 0 : 1)
+                .members(List.of(1, 2, 3), true)
+                .connected(inTouch)
+                .build();
         return new HostStatus(
                         1,
                         List.of(1, 2, 3),
@@ -47,7 +53,13 @@ class HostHealthLogTest {
                         0,
                         DiskSpace.PLENTY,
                         true,
-                        null, SecurityStatus.NONE, catalog, HostStatus.Backlog.NONE, List.of(), List.of(), List.of())
+                        null,
+                        SecurityStatus.NONE,
+                        catalog,
+                        HostStatus.Backlog.NONE,
+                        List.of(),
+                        List.of(),
+                        List.of())
                 .health();
     }
 

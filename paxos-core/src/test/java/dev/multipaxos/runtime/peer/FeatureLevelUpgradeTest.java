@@ -194,7 +194,8 @@ class FeatureLevelUpgradeTest {
     void no_upgrade_is_proposed_if_none_is_needed() {
         connectPeer(2, 1, new FeatureLevels(OLDEST, 0, 0, 0));
         connectPeer(3, 1, new FeatureLevels(OLDEST, 0, 0, 0));
-        assertThat(next(featureLevelUpgrade(new FeatureLevels(OLDEST, 0, 0, 0)))).isEqualTo(FeatureLevels.NONE);
+        assertThat(next(featureLevelUpgrade(new FeatureLevels(OLDEST, 0, 0, 0))))
+                .isEqualTo(FeatureLevels.NONE);
     }
 
     @Test

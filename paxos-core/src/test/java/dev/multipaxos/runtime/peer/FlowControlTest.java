@@ -14,7 +14,6 @@ import dev.multipaxos.runtime.journal.JournalWriter;
 import dev.multipaxos.runtime.loop.Mailbox;
 import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.loop.TurnClock;
-import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.peer.ControlMessage.Probe;
 import dev.multipaxos.wire.peer.PeerCodec;
 import java.util.ArrayList;
@@ -40,9 +39,7 @@ class FlowControlTest {
     private final PeerLinks links = new PeerLinks(Timing.defaults(), new TurnClock(TimeSource.SYSTEM));
     private final LinkState link = links.link(PEER);
     private final FlowControl flow = new FlowControl(
-            new Outbox(FakePorts.transport(sent::add), IDENTITY, journal, node -> false, links),
-            Timing.defaults(),
-            64);
+            new Outbox(FakePorts.transport(sent::add), IDENTITY, journal, node -> false, links), Timing.defaults(), 64);
 
     @BeforeEach
     void transferLeadershipOverFullWindow() {

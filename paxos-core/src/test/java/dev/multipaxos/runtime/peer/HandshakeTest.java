@@ -1,7 +1,5 @@
 package dev.multipaxos.runtime.peer;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.bytes.Bytes;
@@ -23,6 +21,8 @@ import dev.multipaxos.wire.peer.HelloCodec;
 import dev.multipaxos.wire.stored.PeerStorageRecord;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class HandshakeTest {
 
@@ -313,9 +313,7 @@ class HandshakeTest {
     void a_peer_below_the_cluster_feature_level_is_refused_and_the_error_states_the_required_version() {
         handshake.require(new FeatureLevels(13, 3, 0, 0));
 
-        assertThat(handshake
-                        .judge(2, "two", encodedHello(2, 0xb2, 1, OLDEST))
-                        .refusal())
+        assertThat(handshake.judge(2, "two", encodedHello(2, 0xb2, 1, OLDEST)).refusal())
                 .contains(
                         "node 2 runs version 0 of the application, but the cluster has moved to version 3: start it with version 3 or a later one")
                 .contains(
@@ -333,25 +331,19 @@ class HandshakeTest {
 
     @Test
     void an_earlier_library_version_is_admitted_until_the_cluster_requires_a_later_one() {
-        assertThat(handshake
-                        .judge(2, "two", encodedHello(2, 0xb2, 1, OLDEST))
-                        .node())
+        assertThat(handshake.judge(2, "two", encodedHello(2, 0xb2, 1, OLDEST)).node())
                 .isEqualTo(2);
         assertThat(handshake.isLagging(2)).isFalse();
         assertThat(handshake.mayRequire(new FeatureLevels(1, 1, 0, 0))).isFalse();
         assertThat(handshake.isLagging(2)).as("the required level is unchanged").isFalse();
-        assertThat(handshake
-                        .judge(2, "two", encodedHello(2, 0xb2, 1, OLDEST))
-                        .node())
+        assertThat(handshake.judge(2, "two", encodedHello(2, 0xb2, 1, OLDEST)).node())
                 .isEqualTo(2);
 
         // The log raises the feature level anyway, as if the peer had been downgraded at that moment.
         handshake.require(new FeatureLevels(1, 1, 0, 0));
 
         assertThat(handshake.isLagging(2)).isTrue();
-        assertThat(handshake
-                        .judge(2, "two", encodedHello(2, 0xb2, 1, OLDEST))
-                        .refusal())
+        assertThat(handshake.judge(2, "two", encodedHello(2, 0xb2, 1, OLDEST)).refusal())
                 .isNotNull();
     }
 

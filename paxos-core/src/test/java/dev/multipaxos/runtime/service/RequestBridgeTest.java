@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Codec;
-import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.runtime.calls.CallEvents;
 import dev.multipaxos.runtime.calls.LeaderCalls;
@@ -18,9 +17,7 @@ import dev.multipaxos.wire.peer.ControlMessage.ServiceRequest;
 import dev.multipaxos.wire.peer.ControlMessage.ServiceResponse;
 import dev.multipaxos.wire.peer.ControlMessage.ServiceResponse.Status;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 

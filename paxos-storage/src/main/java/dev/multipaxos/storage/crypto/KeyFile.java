@@ -1,13 +1,9 @@
 package dev.multipaxos.storage.crypto;
 
-import dev.multipaxos.util.TextFiles;
 import dev.multipaxos.storage.StorageKeys;
+import dev.multipaxos.util.TextFiles;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.CharsetDecoder;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;

@@ -113,7 +113,8 @@ final class ReplayStart {
             scan.endsAt(limit);
             int crc = 0; // The first record is a batch header, whose CRC does not depend on its predecessor.
             for (long at = from; at < limit; at = scan.next()) {
-                if (!scan.moveTo(at, limit, crc) || (!scan.isBatchHeader() && scan.slotTo() == 0 && !preview(scan))) {
+                if (!scan.moveTo(at, limit, crc)
+                        || (!scan.isBatchHeader() && scan.slotTo() == 0 && !allowsSkipping(scan))) {
                     return false;
                 }
                 crc = scan.crc();
@@ -122,7 +123,7 @@ final class ReplayStart {
         }
     }
 
-    private boolean preview(SegmentScan scan) throws IOException {
+    private boolean allowsSkipping(SegmentScan scan) throws IOException {
         Bytes body = scan.body(cipher);
         try {
             return body != null && visitor.allowsSkipping(scan.group(), scan.kind(), body);

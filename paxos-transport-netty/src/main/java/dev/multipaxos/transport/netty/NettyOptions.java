@@ -1,12 +1,12 @@
 package dev.multipaxos.transport.netty;
 
-import java.util.function.Consumer;
 import dev.multipaxos.Limits;
 import dev.multipaxos.transport.netty.io.DescriptorLimit;
 import dev.multipaxos.transport.netty.io.Frame;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * The settings of a {@link NettyTransport}. Start with {@link #defaults} and change settings with the {@code with}
@@ -154,9 +154,9 @@ public record NettyOptions(
      */
     public NettyOptions withReconnect(Duration reconnectMin, Duration reconnectMax) {
         return with(draft -> {
- draft.reconnectMin = reconnectMin;
- draft.reconnectMax = reconnectMax;
- });
+            draft.reconnectMin = reconnectMin;
+            draft.reconnectMax = reconnectMax;
+        });
     }
 
     /**
@@ -249,7 +249,18 @@ public record NettyOptions(
         boolean nativeEpoll = true;
 
         NettyOptions build() {
-            return new NettyOptions(handshakeDeadline, pingInterval, peerOutboundBytesMax, clientOutboundBytesMax, clientConnectionsMax, reconnectMin, reconnectMax, bulkIdle, eventLoopThreads, sharesThread, nativeEpoll);
+            return new NettyOptions(
+                    handshakeDeadline,
+                    pingInterval,
+                    peerOutboundBytesMax,
+                    clientOutboundBytesMax,
+                    clientConnectionsMax,
+                    reconnectMin,
+                    reconnectMax,
+                    bulkIdle,
+                    eventLoopThreads,
+                    sharesThread,
+                    nativeEpoll);
         }
     }
 }

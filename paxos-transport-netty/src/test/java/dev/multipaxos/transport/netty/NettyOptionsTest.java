@@ -43,7 +43,18 @@ class NettyOptionsTest {
 
     @Test
     void all_invalid_options_are_reported_in_one_exception() {
-        assertThatThrownBy(() -> new NettyOptions(Duration.ZERO, Duration.ofHours(2), 0, -1, -5, Duration.ofSeconds(3), Duration.ofSeconds(2), Duration.ZERO, 0, true, true))
+        assertThatThrownBy(() -> new NettyOptions(
+                        Duration.ZERO,
+                        Duration.ofHours(2),
+                        0,
+                        -1,
+                        -5,
+                        Duration.ofSeconds(3),
+                        Duration.ofSeconds(2),
+                        Duration.ZERO,
+                        0,
+                        true,
+                        true))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("handshakeDeadline PT0S must be 1 ms to 1 h")
                 .hasMessageContaining("pingInterval PT2H must be 1 ms to 1 h")

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.wire.FeatureLevels;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;

@@ -13,7 +13,6 @@ import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.proto.RangesProto.Status;
 import dev.multipaxos.ranges.wire.Span;
 import dev.multipaxos.util.Completions;
-import dev.multipaxos.wire.RefusalTexts;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -127,10 +126,9 @@ public final class SnapshotRead implements Source {
     /** Proposes a command that advances the range's clock. If that is refused, asks the range's server to do so. */
     private CompletableFuture<Response> advanceClock(int range, RetryBackoff retryBackoff) {
         return client.advanceClock(range)
-                .exceptionallyCompose(failure ->
-                        Completions.unwrap(failure) instanceof PaxosException.NotExecuted
-                                ? awaitAdvance(range, Long.MAX_VALUE, retryBackoff)
-                                : failedFuture(failure));
+                .exceptionallyCompose(failure -> Completions.unwrap(failure) instanceof PaxosException.NotExecuted
+                        ? awaitAdvance(range, Long.MAX_VALUE, retryBackoff)
+                        : failedFuture(failure));
     }
 
     /**

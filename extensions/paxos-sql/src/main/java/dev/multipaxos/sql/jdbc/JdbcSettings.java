@@ -1,6 +1,5 @@
 package dev.multipaxos.sql.jdbc;
 
-import dev.multipaxos.util.Durations;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.sql.proto.SqlProto;
 import dev.multipaxos.sql.session.Session;
@@ -9,6 +8,7 @@ import dev.multipaxos.sql.text.Pragmas;
 import dev.multipaxos.transport.netty.PaxosClient;
 import dev.multipaxos.transport.netty.Tls;
 import dev.multipaxos.util.AddressParts;
+import dev.multipaxos.util.Durations;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

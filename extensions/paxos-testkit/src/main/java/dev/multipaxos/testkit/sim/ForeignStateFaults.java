@@ -153,7 +153,8 @@ final class ForeignStateFaults {
     private void connectJoiner(SimulatedNode node, List<Value> log, SplittableRandom random) {
         Bytes bootstrapRecord = node.bootstrapRecord();
         long cluster = BootstrapConfigCodec.clusterId(bootstrapRecord);
-        FeatureLevels levels = new FeatureLevels(FeatureLevels.KNOWN, Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE);
+        FeatureLevels levels =
+                new FeatureLevels(FeatureLevels.KNOWN, Integer.MAX_VALUE, Integer.MAX_VALUE, Integer.MAX_VALUE);
         Hello hello = new Hello.Member(
                 Hello.PROTOCOL_VERSION,
                 cluster,

@@ -105,7 +105,10 @@ public record SimulationConfig(
                 Set.of(),
                 new TreeSet<>(),
                 Long.MAX_VALUE,
-                UNBOUNDED_EVERY, NEWCOMERS, 0, 0);
+                UNBOUNDED_EVERY,
+                NEWCOMERS,
+                0,
+                0);
     }
 
     /**

@@ -45,7 +45,9 @@ record TwoReleases<C, R extends @Nullable Object>(
                 config.skipped(),
                 config.commandsMax(),
                 config.unboundedEvery(),
-                config.newcomers(), 0, 0);
+                config.newcomers(),
+                0,
+                0);
     }
 
     @Override

@@ -36,7 +36,10 @@ class SimulationConfigTest {
                     some(random),
                     skipped,
                     random.nextBoolean() ? Long.MAX_VALUE : random.nextInt(1_000),
-                    random.nextInt(10), random.nextInt(5), 0, 0);
+                    random.nextInt(10),
+                    random.nextInt(5),
+                    0,
+                    0);
 
             assertThat(SimulationConfig.parse(config.toString())).isEqualTo(config);
         }

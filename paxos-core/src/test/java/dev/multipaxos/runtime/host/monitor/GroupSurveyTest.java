@@ -72,7 +72,9 @@ class GroupSurveyTest {
                     one.behind,
                     0,
                     Duration.ofSeconds(one.executing),
-                    null, one.entry.hosts().size(), one.entry.hosts().size());
+                    null,
+                    one.entry.hosts().size(),
+                    one.entry.hosts().size());
             survey.add(new GroupSample(
                     status,
                     one.entry,

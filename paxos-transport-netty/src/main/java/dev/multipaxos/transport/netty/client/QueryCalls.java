@@ -7,7 +7,6 @@ import dev.multipaxos.service.ConnectionPin;
 import dev.multipaxos.transport.netty.client.connect.ConnectionActivity;
 import dev.multipaxos.util.Backoff;
 import dev.multipaxos.wire.client.ClientMessage;
-import dev.multipaxos.wire.client.ReadTerms;
 import dev.multipaxos.wire.client.ReadTerms.Guarantee;
 import io.netty.util.collection.LongObjectHashMap;
 import java.util.ArrayDeque;
@@ -102,8 +101,7 @@ public final class QueryCalls {
                 return;
             }
             long frame = frames.id();
-            if (!frames.send(
-                    link, query.terms(link.hostedGroup()), query.known, query.payload, query.isFeed())) {
+            if (!frames.send(link, query.terms(link.hostedGroup()), query.known, query.payload, query.isFeed())) {
                 return;
             }
             waiting.remove();

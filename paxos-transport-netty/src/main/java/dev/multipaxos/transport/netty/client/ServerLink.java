@@ -15,7 +15,6 @@ import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.io.WriteQueue;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.ErrorCode;
-import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.client.ClientMessage;

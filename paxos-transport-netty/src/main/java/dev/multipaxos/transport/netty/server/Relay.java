@@ -7,7 +7,6 @@ import dev.multipaxos.transport.netty.io.FrameException;
 import dev.multipaxos.transport.netty.io.HostPort;
 import dev.multipaxos.transport.netty.tls.PeerIdentity;
 import dev.multipaxos.util.FileErrors;
-import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.RefusalTexts;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.peer.Hello;

@@ -3,7 +3,6 @@ package dev.multipaxos.transport.netty.tls;
 import dev.multipaxos.bytes.Bytes;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.cert.CertificateException;

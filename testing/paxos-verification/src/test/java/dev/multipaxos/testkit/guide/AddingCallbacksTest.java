@@ -1,6 +1,7 @@
 package dev.multipaxos.testkit.guide;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.StateMachine.Context;
@@ -67,6 +68,20 @@ class AddingCallbacksTest {
 
         assertThat(first).isNotZero();
         assertBuyers(first, sell());
+    }
+
+    @Test
+    void a_release_that_adds_the_first_callback_and_keeps_the_call_does_not_start() {
+        deploy(1, () -> new Seats(Context::session));
+        long first = sell();
+        cluster.node(1).close();
+        cluster.crash(1);
+
+        assertThatThrownBy(() -> cluster.start(1, new WithCallback(Context::session)))
+                .hasMessageContaining("gives other responses than this member gave before");
+
+        cluster.start(1, new Seats(Context::session));
+        assertBuyers(first);
     }
 
     @Test

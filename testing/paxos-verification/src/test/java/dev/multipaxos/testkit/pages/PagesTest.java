@@ -181,7 +181,7 @@ class PagesTest {
         assertThat(unknown).isEmpty();
     }
 
-    /** Only the page on previews tells users about the library's past. */
+    /** Only the changelog tells users about the library's past. */
     @Test
     void no_page_for_users_names_a_commit_or_a_feature_level() throws IOException {
         List<Path> files =
@@ -213,11 +213,9 @@ class PagesTest {
     }
 
     private static boolean isForUsers(Path page) {
-        if (page.startsWith("docs/guide")) {
-            return !page.endsWith("previews.md");
-        }
-        return page.startsWith("examples")
-                || Stream.of("README.md", "CHANGELOG.md", "SECURITY.md", "docs/README.md", "docs/glossary.md")
+        return page.startsWith("docs/guide")
+                || page.startsWith("examples")
+                || Stream.of("README.md", "SECURITY.md", "docs/README.md", "docs/glossary.md")
                         .map(Path::of)
                         .anyMatch(page::equals);
     }

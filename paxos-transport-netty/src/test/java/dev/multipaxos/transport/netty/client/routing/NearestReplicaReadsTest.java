@@ -7,7 +7,6 @@ import dev.multipaxos.Consistency;
 import dev.multipaxos.transport.netty.FakeCluster;
 import dev.multipaxos.transport.netty.LeakChecked;
 import dev.multipaxos.transport.netty.PaxosClient;
-import dev.multipaxos.wire.FeatureLevels;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
