@@ -225,6 +225,10 @@ public final class ClientCall<R> extends PendingCall<R> implements RemoteCall {
         }
     }
 
+    void restartTimeout(long nowNanos) {
+        delivery.restartTimeout(nowNanos);
+    }
+
     /** {@return whether the member still reports the query as running} */
     boolean isRunning(long nowNanos, long timeoutNanos) {
         return runningPin != null

@@ -10,6 +10,7 @@ import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ReadTerms;
 import dev.multipaxos.wire.client.ReadTerms.Guarantee;
 import io.netty.util.collection.LongObjectHashMap;
+import io.netty.util.collection.LongObjectMap;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.function.Predicate;
@@ -42,6 +43,10 @@ public final class QueryCalls {
             new ArrayDeque<>(1); // A client may have thousands of idle groups.
     /** The queries in flight, by the id of the frame that carried them. */
     private final LongObjectHashMap<ClientCall<?>> inFlight = new LongObjectHashMap<>(2);
+
+    // The earliest frame whose query was served since the last check of the timeouts, and the time of the last result.
+    private long servedFrame = Long.MAX_VALUE;
+    private long servedNanos;
 
     QueryCalls(Route link, Connector connector, ResponseWindow window, DetachedReads detached) {
         this.detached = detached;
@@ -127,6 +132,7 @@ public final class QueryCalls {
      * that no member can serve causes this disruption less and less often.
      */
     public boolean hasTimedOut(long now, long retryNanos) {
+        restartQueuedTimeouts();
         for (ClientCall<?> query : inFlight.values()) {
             long waitedNanos = ConnectionActivity.waitedNanos(link.activity(), query.sentNanos(), now);
             if (waitedNanos - (query.known == 0 ? 0 : WATCH_NANOS) > timeoutNanos(query, retryNanos)) {
@@ -134,6 +140,18 @@ public final class QueryCalls {
             }
         }
         return false;
+    }
+
+    /** A member serves a caller's reads in order, so each result restarts the timeouts of the reads behind it. */
+    private void restartQueuedTimeouts() {
+        if (servedFrame != Long.MAX_VALUE) {
+            for (LongObjectMap.PrimitiveEntry<ClientCall<?>> sent : inFlight.entries()) {
+                if (sent.key() > servedFrame && sent.value().sentNanos() - servedNanos < 0) {
+                    sent.value().restartTimeout(servedNanos);
+                }
+            }
+            servedFrame = Long.MAX_VALUE;
+        }
     }
 
     static long timeoutNanos(ClientCall<?> query, long retryNanos) {
@@ -164,6 +182,10 @@ public final class QueryCalls {
                 running.markRunning(connector.nanoTime(), link.anchor());
             }
             return;
+        }
+        if (!query.isLongPoll() && result.status() == ClientMessage.Status.OK) {
+            servedFrame = Math.min(servedFrame, result.id());
+            servedNanos = connector.nanoTime();
         }
         if (!query.endWith(result, link.hostedGroup())) {
             requeue(query);
