@@ -251,7 +251,7 @@ public final class NodeStatus extends NodeStatusProperties {
 
         /**
          * {@return the smoothed round trip to each reachable member, by id} It includes the time in network queues. A
-         * member is absent until it has been measured, and while it runs an earlier library version.
+         * member is absent until it has been measured.
          */
         default Map<Integer, Duration> roundTrips() {
             return Map.of();

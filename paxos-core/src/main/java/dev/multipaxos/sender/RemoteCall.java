@@ -11,7 +11,7 @@ public interface RemoteCall extends SessionCall {
      *
      * @param hostedGroup the {@linkplain CommandLink#hostedGroup group} that responded
      * @param slot the slot that the server reported with the result. Any member that has executed this slot has a state
-     *     at least as new as the result. The slot is 0 if the server runs an earlier version that does not report it
+     *     at least as new as the result. The slot is 0 if the server has reported none
      */
     void succeed(Bytes encoded, int hostedGroup, long slot);
 

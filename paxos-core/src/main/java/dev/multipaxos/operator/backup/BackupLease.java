@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * Makes the members keep what one backup has yet to copy: each snapshot whose copy has begun and, if the backup needs
  * it, the log after that snapshot. A timer renews the lease, so it also lasts while the backup waits for its output.
- * If this process dies, the lease expires on the members. Members of earlier versions ignore the lease. Thread-safe.
+ * If this process dies, the lease expires on the members. Thread-safe.
  */
 public final class BackupLease implements AutoCloseable {
 

@@ -12,7 +12,7 @@ abstract class CommandFrame {
     final RequestBudget.Account sender;
 
     final BatchSplitter.CommandValidator validator;
-    final boolean hasDeadline; // Earlier versions do not report one.
+    final boolean hasDeadline; // A frame without the application's commands has none.
     final long deadlineNanos;
     final boolean sheds;
     final boolean isPriority;

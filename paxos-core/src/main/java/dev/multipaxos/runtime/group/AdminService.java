@@ -145,7 +145,7 @@ public final class AdminService implements AdminHandler {
                 failure == null ? done(request, number.longValue(), Bytes.EMPTY) : failed(request, failure)));
     }
 
-    /** Also serves the requests that are sent as a flag on this task, so that earlier versions respond to them. */
+    /** Also serves the requests that are sent as a flag on this task. */
     private void reportStatus(AdminRequest request, Consumer<AdminResponse> reply) {
         if (request.isForStatus()) {
             beforeStatus.execute(() -> reply.accept(done(request, 0, Bytes.utf8(StatusText.write(status.get())))));
@@ -188,7 +188,7 @@ public final class AdminService implements AdminHandler {
     }
 
     private AdminResponse snapshotPending(AdminRequest request) {
-        // Add 1, because the value 0 is reserved for earlier library versions, which do not report their progress.
+        // Add 1, because operators of 8685de0a2 take 0 for a member that reports no progress.
         long progress = parts.snapshots().writes() + 1;
         return new AdminResponse(
                 request.id(), Status.UNKNOWN, 0, progress, 0, Bytes.utf8("node " + node + " is taking a snapshot"));

@@ -261,7 +261,7 @@ final class CatalogDriver implements PooledGroup {
     /**
      * Retires the hosts that have lost their vote to a successor, so that their groups get new replicas. The successor
      * must be in the catalog first, or it would get none of them. Both it and the leader make the request, because
-     * either may run an earlier version.
+     * a stored membership may hold both hosts.
      */
     private void retireReplacedHosts(Register register, @Nullable AutomaticJoin join) {
         if (reporting > 0 || !reports.isEmpty() || loop.nowNanos() - retiredNanos < RETIRE_RETRY_NANOS) {

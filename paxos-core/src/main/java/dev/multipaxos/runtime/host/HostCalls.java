@@ -82,7 +82,7 @@ public final class HostCalls {
 
     /**
      * Waits for the catalog to switch to format 2, so that the first groups of a new cluster are placed with regard to
-     * zones and witnesses. The switch cannot happen while some hosts run an earlier version. The wait therefore has a
+     * zones and witnesses. The switch cannot happen while a host of an old catalog is down. The wait therefore has a
      * deadline. All calls share that deadline, so that only the first calls after a start are delayed.
      */
     private CompletableFuture<Boolean> afterFirstUpgrade() {
@@ -99,7 +99,7 @@ public final class HostCalls {
         return deadlineNanos(host.timing().electionTimeout().multipliedBy(UPGRADE_ELECTIONS));
     }
 
-    /** Proposes a command that hosts of earlier versions cannot read. */
+    /** Proposes a command that needs format 2 of the catalog. */
     private CompletableFuture<Integer> proposeUpgraded(String call, Supplier<CatalogCommand> command) {
         return current(host.timing().callDeadline())
                 .thenCompose(ignored -> await(catalog::isUpgraded, upgradeDeadlineNanos()))

@@ -76,7 +76,7 @@ final class KnownStorage {
      *     storage
      * @param at the durable position
      * @param point the state that the peer's storage had when the peer first restarted after its last contact with
-     *     another node; null if the peer runs an earlier version
+     *     another node; null if the peer has sent none
      * @return null if the state is plausible, otherwise the observation that contradicts it
      */
     synchronized @Nullable String problem(long itsBootCount, long id, long at, @Nullable RestartPoint point) {

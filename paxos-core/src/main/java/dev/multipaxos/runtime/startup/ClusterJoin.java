@@ -103,7 +103,7 @@ public final class ClusterJoin {
 
     /**
      * Chooses the node's id: the id in its certificate, or else an id that the cluster assigns through its log. If the
-     * cluster has no leader or runs an earlier version, this node picks the next free id itself. Another new node might
+     * cluster has no leader, this node picks the next free id itself. Another new node might
      * then pick the same id.
      */
     private int chooseId(Transport transport, ClientMessage.Description cluster) throws IOException {

@@ -40,8 +40,7 @@ public record Redundancy(
     }
 
     /**
-     * {@return the most recent report of a membership with the given members} Members that run an earlier library
-     * version do not report the quorums, so their reports come last.
+     * {@return the most recent report of a membership with the given members} Reports without quorums come last.
      */
     public static Optional<NodeStatus.Members> membership(Collection<NodeStatus> statuses, List<Integer> members) {
         return statuses.stream()

@@ -32,7 +32,7 @@ public sealed interface ClientMessage {
      * @param id the request id, which increases with each frame
      * @param commands the commands, in the layout of {@link Commands}
      * @param timeoutMillis the longest time that any of the application's commands has left until its deadline; 0 if
-     *     the frame has no such command, or the client runs an earlier version
+     *     the frame has no such command
      * @param sheds whether the client is refusing further commands, because they would wait too long
      * @param isPriority whether the commands use the leader's reserve and pass its queue, like the renewal of a session
      */
@@ -171,8 +171,7 @@ public sealed interface ClientMessage {
         }
 
         /**
-         * {@return a notice that a query is still running} The notice carries the query's id with a minus sign. Clients
-         * of earlier versions find no query with that id, and ignore the notice like a late response.
+         * {@return a notice that a query is still running} The notice carries the query's id with a minus sign.
          */
         public static QueryResult stillRunning(long query) {
             return new QueryResult(-query, Status.UNKNOWN, Bytes.EMPTY);

@@ -360,7 +360,7 @@ public sealed interface ControlMessage {
          *     ascending order
          */
         public record Votes(boolean cannotVote, List<Integer> voters, List<Integer> stalledGroups) {
-            /** The report of a healthy process, and of an earlier version. */
+            /** The report of a healthy process. */
             public static final Votes ALL = new Votes(false, List.of(), List.of());
 
             /** The report of a process that cannot vote. */

@@ -26,16 +26,16 @@ public sealed interface Hello {
      * @param position the position up to which the sender's journal is durable
      * @param bootstrapRecord the encoded bootstrap record, byte for byte the same on all members
      * @param incarnationId a number that differs each time the node is started. It distinguishes nodes that run on
-     *     copies of one data directory and have the same boot count. It is 0 if the sender runs an earlier version
+     *     copies of one data directory and have the same boot count
      * @param levels the feature levels that the sender supports
-     * @param address the sender's address, {@code host:port}; empty if the sender runs an earlier version
+     * @param address the sender's address, {@code host:port}; empty if it is unknown
      * @param priority the sender's {@link Contact#priority}
      * @param kind the sender's {@link Contact#kind}
      * @param firstChange the id of the first membership change that the sender knows of; 0 if none
      * @param zone the sender's {@link Contact#zone}
      * @param instanceId the sender's {@link InstanceId}
      * @param restartPoint the sender's {@link RestartPoint}, which peers use to detect a stale copy of a data
-     *     directory; null if the sender runs an earlier version
+     *     directory; null if the sender has none
      */
     record Member(
             int version,

@@ -76,7 +76,7 @@ public record LogPage(long upTo, Map<Long, Record> records) {
                 .toByteArray());
     }
 
-    /** {@return the page; null if the bytes are a response of the change feed, as earlier versions send} */
+    /** {@return the page; null if the bytes are a response of the change feed} */
     public static @Nullable LogPage decode(Bytes bytes) throws WireException {
         try {
             MetadataProto.LogPage proto = PARSER.parseFrom(bytes.array(), bytes.offset(), bytes.length());

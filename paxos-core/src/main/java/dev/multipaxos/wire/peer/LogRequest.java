@@ -9,8 +9,7 @@ import dev.multipaxos.wire.proto.MetadataProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks a member for a {@link LogPage}. Earlier versions of the library read this request as a request for the page of
- * the change feed that begins at {@code fromSlot}.
+ * Asks a member for a {@link LogPage}.
  *
  * @param pageBytes the size at which the page ends; a page always has room for one record
  */

@@ -265,7 +265,7 @@ class HandshakeTest {
     @ValueSource(ints = {0, 6, 11})
     void a_library_that_is_too_old_is_refused_with_advice_although_the_cluster_requires_nothing(int level) {
         assertRefused(
-                handshake.judge(2, "two", encodedHello(2, 0xb2, 1, new FeatureLevels(level, 0, 0, 0))),
+                handshake.judge(2, "10.0.0.7:5000", encodedHello(2, 0xb2, 1, new FeatureLevels(level, 0, 0, 0))),
                 "node 2 runs a library of feature level " + level,
                 "Stop all members, and start them with this version");
         assertThat(handshake.hasAnnounced(2)).isFalse();

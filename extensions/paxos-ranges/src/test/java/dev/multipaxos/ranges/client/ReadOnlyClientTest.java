@@ -135,25 +135,4 @@ class ReadOnlyClientTest {
                 .hasMessageContaining("the clock of range 1 has not reached");
         assertThat(viewer.caller.seen()).isLessThan(future - 3_000_000_000L);
     }
-
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "not a valid paxos-ranges request, or one from a later version",
-                "this is no request of ranges, or one of a later version of paxos-ranges"
-            })
-    void a_view_reports_the_denial_if_the_server_is_too_old_to_advance_the_clock(String unknown) {
-        RangeClient viewer = ranges.client(new ReadOnly() {
-            @Override
-            public CompletableFuture<Response> read(int group, Reach reach, Request query) {
-                return query.hasAdvance()
-                        ? CompletableFuture.failedFuture(new PaxosException.QueryFailed(unknown))
-                        : super.read(group, reach, query);
-            }
-        });
-
-        assertThatThrownBy(() -> readAll(viewer.view()))
-                .hasCauseInstanceOf(PaxosException.NotExecuted.class)
-                .hasMessageContainingAll("may not propose", "upgrade");
-    }
 }
