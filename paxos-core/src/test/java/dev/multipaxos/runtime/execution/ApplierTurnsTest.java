@@ -9,6 +9,7 @@ import dev.multipaxos.runtime.calls.ReadCall;
 import dev.multipaxos.runtime.loop.RequestBudget;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -163,7 +164,7 @@ class ApplierTurnsTest extends ApplierFixture {
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
     void no_read_runs_before_its_slot_and_other_tasks_keep_their_order(long seed) {
         Random random = new Random(seed);
-        Map<CompletableFuture<Long>, Long> awaitedSlots = new HashMap<>();
+        IdentityHashMap<CompletableFuture<Long>, Long> awaitedSlots = new IdentityHashMap<>();
         List<String> queued = new ArrayList<>();
         long slot = 0;
         for (int step = 0; step < 2_000; step++) {
