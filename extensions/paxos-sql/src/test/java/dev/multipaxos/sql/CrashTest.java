@@ -93,12 +93,10 @@ class CrashTest {
         try (LocalMember other = new LocalMember(scratch.resolve("other"), log)) {
             other.migrateInFormat1("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT UNIQUE)");
             for (int i = 0; i < 6; i++) {
-                int id = i;
-                other.transactInFormat1(
-                        sql -> sql.update("INSERT INTO t VALUES(?, ?), (?, NULL)", id, "v" + id, 100 + id));
+                other.transactInFormat1("INSERT INTO t VALUES(" + i + ", 'v" + i + "'), (" + (100 + i) + ", NULL)");
             }
             other.migrateInFormat1("2", "ALTER TABLE t ADD COLUMN more DEFAULT 5; CREATE INDEX i ON t(more)");
-            other.transactInFormat1(sql -> sql.update("UPDATE t SET more = id, v = v || '!' WHERE id < 3"));
+            other.transactInFormat1("UPDATE t SET more = id, v = v || '!' WHERE id < 3");
 
             LocalMember member = new LocalMember(scratch.resolve("running"), log, this::copy);
             running = member;
@@ -107,7 +105,7 @@ class CrashTest {
             member.executeUpTo(5);
             member.install(other);
             for (int i = 0; i < 3; i++) {
-                other.transactInFormat1(sql -> sql.update("DELETE FROM t WHERE id = (SELECT max(id) FROM t)"));
+                other.transactInFormat1("DELETE FROM t WHERE id = (SELECT max(id) FROM t)");
             }
             member.catchUp();
             member.machine().checkpoint();
@@ -134,7 +132,7 @@ class CrashTest {
     void a_database_recovers_after_a_crash_in_the_upgrade_a_chunked_batch_or_a_snapshot() throws IOException {
         try (LocalMember other = new LocalMember(scratch.resolve("other"), log)) {
             other.migrateInFormat1("1", "CREATE TABLE t(id TEXT PRIMARY KEY NOT NULL, v TEXT UNIQUE)");
-            other.transactInFormat1(sql -> sql.update("INSERT INTO t VALUES('z', '1'), ('a', '2')"));
+            other.transactInFormat1("INSERT INTO t VALUES('z', '1'), ('a', '2')");
             other.upgrade();
             other.migrate(
                     "2",

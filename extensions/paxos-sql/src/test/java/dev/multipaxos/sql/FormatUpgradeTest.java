@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -273,17 +272,12 @@ class FormatUpgradeTest {
     }
 
     private void write(String... statements) {
-        Reply answer = original.transactInFormat1(sql -> {
-            List.of(statements).forEach(sql::update);
-            return true;
-        });
-        assertThat(answer.hasCommitted()).isTrue();
+        assertThat(original.transactInFormat1(statements).hasCommitted()).isTrue();
     }
 
     private Request insertion(String key) {
         return Request.newBuilder()
-                .setCommit(Objects.requireNonNull(original.rehearse(sql -> sql.update("INSERT INTO t VALUES(?)", key))
-                        .commit()))
+                .setCommit(original.commitInFormat1("INSERT INTO t VALUES('" + key + "')"))
                 .build();
     }
 

@@ -82,7 +82,7 @@ class GoldenTest {
 
     private static void fill(LocalMember member) {
         member.migrateInFormat1("1", "CREATE TABLE old(k TEXT PRIMARY KEY)");
-        member.transactInFormat1(sql -> sql.update("INSERT INTO old VALUES('c'), ('a'), ('b')"));
+        member.transactInFormat1("INSERT INTO old VALUES('c'), ('a'), ('b')");
         member.upgrade();
         member.migrate("2", """
                 CREATE TABLE item(id INTEGER PRIMARY KEY AUTOINCREMENT, value, kind AS (typeof(value)) STORED);

@@ -3,7 +3,7 @@ package dev.multipaxos.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.multipaxos.sql.certified.CertifiedDatabase.Rehearsed;
+import dev.multipaxos.sql.proto.SqlProto.Commit;
 import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import java.io.ByteArrayInputStream;
@@ -37,8 +37,8 @@ class InstalledSnapshotsTest {
         one.migrateInFormat1(
                 "1",
                 "CREATE TABLE t(id INTEGER PRIMARY KEY, v INTEGER); CREATE TABLE s(id INTEGER PRIMARY KEY AUTOINCREMENT)");
-        one.transactInFormat1(sql -> sql.update("INSERT INTO t VALUES(1, 1), (2, 2)"));
-        one.transactInFormat1(sql -> sql.update("INSERT INTO s VALUES(5)"));
+        one.transactInFormat1("INSERT INTO t VALUES(1, 1), (2, 2)");
+        one.transactInFormat1("INSERT INTO s VALUES(5)");
     }
 
     @AfterEach
@@ -48,18 +48,15 @@ class InstalledSnapshotsTest {
     }
 
     /** Executes a command on both members. */
-    private List<Reply> answers(Rehearsed<?> rehearsed) {
-        log.add(List.of(Request.newBuilder().setCommit(rehearsed.commit()).build()));
+    private List<Reply> answers(Commit commit) {
+        log.add(List.of(Request.newBuilder().setCommit(commit).build()));
         return List.of(one.catchUp().get(0), other.catchUp().get(0));
     }
 
     @Test
     void a_snapshot_records_when_each_table_last_changed() throws IOException {
-        Rehearsed<Long> relying = one.rehearse(sql -> {
-            sql.relyOn("t");
-            return sql.update("INSERT INTO s VALUES(6)");
-        });
-        one.transactInFormat1(sql -> sql.update("UPDATE t SET v = 7 WHERE id = 1"));
+        Commit relying = one.commitInFormat1("RELY ON t", "INSERT INTO s VALUES(6)");
+        one.transactInFormat1("UPDATE t SET v = 7 WHERE id = 1");
         other.install(one);
         assertThat(answers(relying))
                 .allSatisfy(answer -> assertThat(answer.getConflict()).isEqualTo("something in t has changed"));
@@ -67,9 +64,9 @@ class InstalledSnapshotsTest {
 
     @Test
     void a_snapshot_preserves_autoincrement_counters() throws IOException {
-        Rehearsed<Long> first = one.rehearse(sql -> sql.update("INSERT INTO s DEFAULT VALUES"));
-        one.transactInFormat1(sql -> sql.update("INSERT INTO s DEFAULT VALUES"));
-        one.transactInFormat1(sql -> sql.update("DELETE FROM s"));
+        Commit first = one.commitInFormat1("INSERT INTO s DEFAULT VALUES");
+        one.transactInFormat1("INSERT INTO s DEFAULT VALUES");
+        one.transactInFormat1("DELETE FROM s");
         other.install(one);
         assertThat(answers(first))
                 .allSatisfy(answer -> assertThat(answer.getConflict()).isEqualTo("s has given the same key to others"));
@@ -88,8 +85,8 @@ class InstalledSnapshotsTest {
                 "2",
                 "CREATE TABLE u(id INTEGER PRIMARY KEY, a, b, c); CREATE UNIQUE INDEX z ON u(a); CREATE UNIQUE INDEX m ON u(b);"
                         + " CREATE UNIQUE INDEX d ON u(c)");
-        Rehearsed<Long> late = one.rehearse(sql -> sql.update("INSERT INTO u VALUES(2, 1, 1, 1)"));
-        one.transactInFormat1(sql -> sql.update("INSERT INTO u VALUES(1, 1, 1, 1)"));
+        Commit late = one.commitInFormat1("INSERT INTO u VALUES(2, 1, 1, 1)");
+        one.transactInFormat1("INSERT INTO u VALUES(1, 1, 1, 1)");
         other.install(one);
         List<Reply> answers = answers(late);
         assertThat(answers.get(0).getRefused()).contains("UNIQUE constraint failed");

@@ -22,7 +22,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,9 +39,7 @@ class LocalFailuresTest {
         Commit commit;
         try (LocalMember member = new LocalMember(directory, log)) {
             member.migrateInFormat1("1", TABLE);
-            commit = Objects.requireNonNull(
-                    member.rehearse(sql -> sql.update("INSERT INTO t VALUES(1, zeroblob(1000000)), (2, 2)"))
-                            .commit());
+            commit = member.commitInFormat1("INSERT INTO t VALUES(1, zeroblob(1000000)), (2, 2)");
         }
         try (Connection connection = Connections.writer(directory.resolve("db-1"))) {
             CertifiedDatabase database = new CertifiedDatabase(connection, directory.resolve("db-1"), CrashPoints.NONE);
@@ -185,8 +182,7 @@ class LocalFailuresTest {
                     Request.newBuilder().setMigrate(rehearsed(member, "2")).build()));
             Reply answer = member.catchUp().get(0);
             assertThat(answer.getRefused()).contains("no member has tried this migration out");
-            assertThat(member.transactInFormat1(sql -> sql.update("INSERT INTO t VALUES(1, 1)"))
-                            .hasCommitted())
+            assertThat(member.transactInFormat1("INSERT INTO t VALUES(1, 1)").hasCommitted())
                     .isTrue();
             assertThat(member.query("SELECT * FROM t").toString()).isEqualTo("[{id=1, v=1}]");
         }

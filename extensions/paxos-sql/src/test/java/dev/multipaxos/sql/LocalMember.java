@@ -1,5 +1,8 @@
 package dev.multipaxos.sql;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.TextFormat;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.DurableStateMachine.Entry;
@@ -13,6 +16,7 @@ import dev.multipaxos.sql.certified.MigrateCommands;
 import dev.multipaxos.sql.leader.Cluster;
 import dev.multipaxos.sql.leader.Timeouts;
 import dev.multipaxos.sql.machine.SqlStateMachine;
+import dev.multipaxos.sql.proto.SqlProto.Commit;
 import dev.multipaxos.sql.proto.SqlProto.Migrate;
 import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
@@ -313,20 +317,36 @@ public final class LocalMember implements AutoCloseable {
                 "the database is new, or has been upgraded");
     }
 
-    /**
-     * Runs a transaction speculatively, and appends the resulting command. Returns an empty result if it made no
-     * writes.
-     */
-    public Reply transactInFormat1(SqlTransaction<?, ?> transaction) {
-        Rehearsed<?> rehearsed = rehearse(transaction);
-        if (rehearsed.thrown() instanceof RuntimeException known) {
-            throw known;
-        } else if (rehearsed.thrown() != null) {
-            throw new AssertionError(rehearsed.thrown());
-        } else if (rehearsed.commit() == null) {
-            return Reply.getDefaultInstance();
+    /** {@return the {@linkplain RecordedCommits recorded} command of a transaction on the present state} */
+    public synchronized Commit commitInFormat1(String... statements) {
+        if (CommitRecorder.IS_ON) {
+            return CommitRecorder.record(this, List.of(statements), false).commit();
         }
-        return append(Request.newBuilder().setCommit(rehearsed.commit()).build());
+        return RecordedCommits.find(this, List.of(statements)).commit();
+    }
+
+    /** Appends the recorded command of a transaction, and checks that it has the recorded response and digest. */
+    public synchronized Reply transactInFormat1(String... statements) {
+        if (CommitRecorder.IS_ON) {
+            return CommitRecorder.record(this, List.of(statements), true).reply();
+        }
+        RecordedCommits.Recorded recorded = RecordedCommits.find(this, List.of(statements));
+        Reply reply = append(Request.newBuilder().setCommit(recorded.commit()).build());
+        assertThat(describe(reply)).as("%s", List.of(statements)).isEqualTo(recorded.result());
+        return reply;
+    }
+
+    /** {@return one line with the response to the last slot, and in format 1 with that slot's digest} */
+    synchronized String describe(Reply reply) {
+        String response = TextFormat.printer()
+                .emittingSingleLine(true)
+                .printToString(reply)
+                .strip();
+        return machine.isUpgraded()
+                ? response
+                : response + ", digest "
+                        + Long.toHexString(
+                                machine.digest(new At(slot, LOG_TIME)).orElse(0));
     }
 
     /** Builds a migration for this member's schema, as {@link MigrateCommands#next} does. */

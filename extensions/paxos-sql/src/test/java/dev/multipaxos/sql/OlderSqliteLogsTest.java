@@ -9,20 +9,16 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.SplittableRandom;
 import java.util.function.Consumer;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Writes logs with SQLite 3.54 in a child process, and replays them with the current version. Each slot must have the
- * same result and the same rows. {@code -Dsql.seeds=N} runs ten times N random schemas, starting at {@code
- * -Dsql.first=F}.
+ * same result and the same rows.
  */
 @Tag("slow")
 class OlderSqliteLogsTest {
@@ -36,9 +32,8 @@ class OlderSqliteLogsTest {
         A_DELETE_THAT_IS_REFUSED_WHEN_IT_IS_APPLIED(log -> {
             log.migrate(schema("", "INTEGER", "CASCADE"));
             log.commit("INSERT INTO parent VALUES(1), ('1'), (3)");
-            Request delete = log.rehearse("DELETE FROM parent WHERE +id > 2").orElseThrow();
+            Request delete = log.command("DELETE FROM parent WHERE +id > 2");
             log.commit("INSERT INTO child VALUES(1, 1)");
-            assertThat(log.rehearse("DELETE FROM parent WHERE +id > 2")).isEmpty();
             assertThat(log.append(delete).getRefused()).isEqualTo(VIOLATION);
         }),
         A_DELETE_THAT_DOES_NOT_CASCADE(log -> orphan(log, "CASCADE")),
@@ -72,8 +67,8 @@ class OlderSqliteLogsTest {
         A_CASCADE_AT_THE_LIMIT_OF_ITS_DEPTH(log -> {
             log.migrate("CREATE TABLE parent(id TEXT PRIMARY KEY, up INT REFERENCES parent ON DELETE CASCADE)");
             log.commit("INSERT INTO parent VALUES('1', NULL)");
-            Request.Builder command = log.rehearse("DELETE FROM parent").orElseThrow().toBuilder();
-            command.getCommitBuilder().clearReliedOn(); // as in preview 2, so that the later rows are no conflict
+            Request.Builder command = log.command("DELETE FROM parent").toBuilder();
+            command.getCommitBuilder().clearReliedOn(); // Stored commands may lack it. The later rows are no conflict.
             Request delete = command.build();
             log.commit("WITH RECURSIVE n(i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM n WHERE i < 1002)"
                     + " INSERT INTO parent SELECT i, i - 1 FROM n");
@@ -169,45 +164,27 @@ class OlderSqliteLogsTest {
 
     @ParameterizedTest
     @EnumSource
-    void a_log_is_replayed_with_the_same_results_and_rows(History history) throws IOException {
-        RecordedLog.assertSameReplay(directory.resolve(history.name()), false);
-        RecordedLog.assertSameReplay(directory.resolve(history.name()), true);
+    void a_log_is_replayed_with_the_same_results_and_rows(History history, @TempDir Path databases) throws IOException {
+        Path log = directory.resolve(history + ".gz");
+        RecordedLog.assertSameReplay(log, databases.resolve("running"), false);
+        RecordedLog.assertSameReplay(log, databases.resolve("restarting"), true);
     }
 
-    @Test
-    @Tag("extended")
-    void random_transactions_on_random_foreign_keys_are_replayed_with_the_same_results_and_rows() throws IOException {
-        long first = Long.getLong("sql.first", 1);
-        List<String> seeds = LongStream.range(first, first + 10 * Long.getLong("sql.seeds", 3))
-                .mapToObj(Long::toString)
-                .toList();
-        OlderSqlite.java(Writer.class)
-                .arguments(directory.toString())
-                .arguments(seeds)
-                .run()
-                .assertCode(0);
-        for (String seed : seeds) {
-            RecordedLog.assertSameReplay(directory.resolve("seed-" + seed), false);
-        }
-    }
-
-    /** Writes a random log for each seed that follows the directory, or else the constructed logs. */
+    /** Writes the logs to a directory. */
     static final class Writer {
         private Writer() {}
 
         public static void main(String[] arguments) throws IOException, SQLException {
             assertThat(OlderSqlite.loadedVersion()).isEqualTo(OlderSqlite.VERSION);
             Path target = Path.of(arguments[0]);
-            List<String> seeds = List.of(arguments).subList(1, arguments.length);
-            for (History history : seeds.isEmpty() ? List.of(History.values()) : List.<History>of()) {
-                try (RecordedLog log = new RecordedLog(target.resolve(history.name()))) {
+            for (History history : History.values()) {
+                try (RecordedLog log =
+                        new RecordedLog(target.resolve(history + ".gz"), target.resolve(history.name()))) {
                     history.writer.accept(log);
                 }
             }
-            for (String seed : seeds) {
-                try (RecordedLog log = new RecordedLog(target.resolve("seed-" + seed))) {
-                    new RandomForeignKeys(new SplittableRandom(Long.parseLong(seed))).write(log);
-                }
+            if (CommitRecorder.IS_ON) {
+                CommitRecorder.recordForeignKeys(target);
             }
         }
     }

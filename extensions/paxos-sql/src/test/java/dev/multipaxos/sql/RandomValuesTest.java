@@ -2,7 +2,6 @@ package dev.multipaxos.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.proto.SqlProto.Result;
 import dev.multipaxos.sql.sqlite.Cells;
@@ -156,33 +155,35 @@ class RandomValuesTest {
     void format_1_replicates_every_value_exactly_as_sqlite_stores_it(int schema, @TempDir Path directory)
             throws Exception {
         SplittableRandom random = new SplittableRandom(schema);
-        List<List<Request>> log = new ArrayList<>();
         int written = 0;
         try (Connection plain = Connections.writer(Files.createFile(directory.resolve("plain")));
-                LocalMember one = new LocalMember(directory.resolve("one"), log);
-                LocalMember other = new LocalMember(directory.resolve("other"), log)) {
+                RecordedLog recorded = new RecordedLog(
+                        CommitRecorder.logs(directory).resolve("values-" + schema + ".gz"), directory.resolve("one"))) {
+            LocalMember one = recorded.member();
             for (SqlText statement : SqlText.statements(TABLES.get(schema))) {
                 Connections.run(plain, statement.text());
             }
-            one.migrateInFormat1("1", TABLES.get(schema));
+            recorded.migrate(TABLES.get(schema));
             for (int i = 0; i < STATEMENTS; i++) {
                 List<@Nullable Object> statement = statement(random);
                 String sql = String.valueOf(statement.get(0));
                 @Nullable
                 Object[] arguments = statement.subList(1, statement.size()).toArray();
-                try {
-                    Reply answer = one.transactInFormat1(run -> run.update(sql, arguments));
-                    assertThat(answer.getConflict() + answer.getRefused())
-                            .as("%s", statement)
-                            .isEmpty();
-                    written += answer.hasCommitted() ? 1 : 0;
-                } catch (SqlException e) {
+                var trial = one.rehearse(run -> run.update(sql, arguments));
+                if (trial.thrown() instanceof SqlException) {
                     continue;
+                }
+                assertThat(trial.thrown()).isNull();
+                if (trial.commit() != null) {
+                    assertThat(recorded.append(Request.newBuilder()
+                                            .setCommit(trial.commit())
+                                            .build())
+                                    .hasCommitted())
+                            .isTrue();
+                    written++;
                 }
                 run(plain, sql, arguments);
             }
-            other.catchUp();
-            assertThat(other.dump()).isEqualTo(one.dump());
             String all = "SELECT * FROM t ORDER BY a, b";
             assertThat(one.query(all))
                     .isEqualTo(Conversions.rows(Result.newBuilder()
@@ -217,8 +218,8 @@ class RandomValuesTest {
         try (LocalMember one = new LocalMember(directory.resolve("one"), log);
                 LocalMember other = new LocalMember(directory.resolve("other"), log)) {
             one.migrateInFormat1("1", script.get(0));
-            one.transactInFormat1(sql -> sql.update(script.get(1)));
-            one.transactInFormat1(sql -> sql.update(script.get(2)));
+            one.transactInFormat1(script.get(1));
+            one.transactInFormat1(script.get(2));
             other.catchUp();
             assertThat(other.dump()).isEqualTo(one.dump());
             assertThat(other.query("SELECT * FROM \"a \"\"b\"").get(1).values())

@@ -1,5 +1,7 @@
 package dev.multipaxos.sql;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.sql.certified.CertifiedDatabase.Rehearsed;
@@ -7,28 +9,36 @@ import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.sqlite.Cells;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
+import java.io.InputStreamReader;
+import java.io.OutputStreamWriter;
+import java.io.Reader;
+import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.GZIPOutputStream;
 
-/** A member that writes its log to a directory, with each slot's result and rows, so that another JVM can replay it. */
+/**
+ * A member that writes its log to a file, so that another JVM can replay it. The file is compressed text. Each line has
+ * a slot's command in Base64, a tab, and the slot's response, digest and rows.
+ */
 final class RecordedLog implements AutoCloseable {
     private final List<List<Request>> log = new ArrayList<>();
     private final List<String> outcomes = new CopyOnWriteArrayList<>();
-    private final Path directory;
+    private final Path file;
     private final LocalMember member;
 
-    RecordedLog(Path directory) throws IOException {
-        this.directory = Files.createDirectories(directory);
-        member = new LocalMember(directory.resolve("writer"), log);
+    RecordedLog(Path file, Path database) throws IOException {
+        this.file = file;
+        member = new LocalMember(database, log);
         member.setProposer(command -> CompletableFuture.supplyAsync(() -> append(command)));
     }
 
@@ -43,7 +53,7 @@ final class RecordedLog implements AutoCloseable {
         return reply;
     }
 
-    /** Appends a migration of format 1. Its trial run sees no rows, as if they had been inserted after it. */
+    /** Appends a migration of format 1. It is built on empty tables, so the rows may still refuse it. */
     Reply migrate(String script) {
         return append(Request.newBuilder()
                 .setMigrate(member.migrationInFormat1("migration " + log.size(), script))
@@ -58,54 +68,63 @@ final class RecordedLog implements AutoCloseable {
                 .map(commit -> Request.newBuilder().setCommit(commit).build());
     }
 
-    /** Appends a transaction of format 1, whose trial run must succeed. */
+    /** {@return the {@linkplain RecordedCommits recorded} command of a transaction of format 1} */
+    Request command(String... statements) {
+        return Request.newBuilder()
+                .setCommit(member.commitInFormat1(statements))
+                .build();
+    }
+
+    /** Appends a recorded transaction of format 1. */
     Reply commit(String... statements) {
-        return append(rehearse(statements).orElseThrow());
+        Reply reply = member.transactInFormat1(statements);
+        outcomes.add(outcome(reply, member));
+        return reply;
     }
 
     @Override
     public void close() throws IOException {
         member.close();
-        try (OutputStream out = Files.newOutputStream(directory.resolve("log"))) {
-            for (List<Request> slot : log) {
-                slot.getFirst().writeDelimitedTo(out);
+        try (Writer out =
+                new OutputStreamWriter(new GZIPOutputStream(Files.newOutputStream(file, CREATE_NEW)), UTF_8)) {
+            for (int i = 0; i < log.size(); i++) {
+                out.write(Base64.getEncoder()
+                                .encodeToString(log.get(i).getFirst().toByteArray()) + "\t" + outcomes.get(i) + "\n");
             }
         }
-        Files.write(directory.resolve("outcomes"), outcomes);
     }
 
     /**
-     * Replays the log in a directory, and compares each slot with the recorded one.
+     * Replays the log in a file, and compares each slot with the recorded one.
      *
-     * @param serving whether the member also restarts and performs trial runs in between, as in a rolling upgrade
+     * @param database an empty directory
+     * @param restarting whether the member restarts after every third slot of format 1
      */
-    static void assertSameReplay(Path directory, boolean serving) throws IOException {
+    static void assertSameReplay(Path file, Path database, boolean restarting) throws IOException {
         List<List<Request>> log = new ArrayList<>();
-        try (InputStream in = Files.newInputStream(directory.resolve("log"))) {
-            for (Request next = Request.parseDelimitedFrom(in); next != null; next = Request.parseDelimitedFrom(in)) {
-                log.add(List.of(next));
+        List<String> expected = new ArrayList<>();
+        try (Reader in = new InputStreamReader(new GZIPInputStream(Files.newInputStream(file)), UTF_8)) {
+            for (String line : in.readAllLines()) {
+                String[] fields = line.split("\t", 2);
+                log.add(List.of(Request.parseFrom(Base64.getDecoder().decode(fields[0]))));
+                expected.add(fields[1]);
             }
         }
-        List<String> expected = Files.readAllLines(directory.resolve("outcomes"));
-        assertThat(expected).isNotEmpty().hasSameSizeAs(log);
-        Path files = directory.resolve(serving ? "serving" : "replaying");
+        assertThat(log).isNotEmpty();
         for (int slot = 1; slot <= log.size(); ) {
-            try (LocalMember member = new LocalMember(files, log)) {
+            try (LocalMember member = new LocalMember(database, log)) {
                 do {
                     Reply reply = member.executeUpTo(slot).getFirst();
                     assertThat(outcome(reply, member))
                             .as(
                                     "%s, slot %d: %s%nafter %s",
-                                    directory.getFileName(),
+                                    file.getFileName(),
                                     slot,
                                     log.get(slot - 1),
                                     slot == 1 ? "nothing" : expected.get(slot - 2))
                             .isEqualTo(expected.get(slot - 1));
-                    if (serving && !member.machine().isUpgraded() && slot > 1) {
-                        member.rehearse(sql -> sql.update("DELETE FROM parent"));
-                    }
                 } while (++slot <= log.size()
-                        && !(serving && slot % 3 == 0 && !member.machine().isUpgraded()));
+                        && !(restarting && slot % 3 == 0 && !member.machine().isUpgraded()));
             }
         }
     }
@@ -120,6 +139,6 @@ final class RecordedLog implements AutoCloseable {
                                         .toArray()))
                                 .toList())
                 .collect(Collectors.joining(", "));
-        return (reply + tables).replace('\n', ' ');
+        return (member.describe(reply) + ", " + tables).replace('\n', ' ').replace('\r', ' ');
     }
 }

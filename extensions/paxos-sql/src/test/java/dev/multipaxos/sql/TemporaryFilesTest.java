@@ -60,12 +60,10 @@ class TemporaryFilesTest {
         })) {
             new LocalMember(scratch.resolve("closed earlier"), log).close();
             member.migrateInFormat1("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v, padding)");
-            member.transactInFormat1(
-                    sql -> sql.update("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 30)"
-                            + " INSERT INTO t SELECT i, 0, zeroblob(3000) FROM n"));
+            member.transactInFormat1("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 30)"
+                    + " INSERT INTO t SELECT i, 0, zeroblob(3000) FROM n");
             seen.clear();
-            assertThat(member.transactInFormat1(sql -> sql.update("UPDATE t SET v = 1"))
-                            .hasCommitted())
+            assertThat(member.transactInFormat1("UPDATE t SET v = 1").hasCommitted())
                     .isTrue();
         }
         seen.removeAll(ofOtherTests);

@@ -15,7 +15,6 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -44,10 +43,6 @@ class ApplyErrorsTest {
         member.close();
     }
 
-    private Commit trial(String sql) {
-        return Objects.requireNonNull(member.rehearse(run -> run.update(sql)).commit());
-    }
-
     private Reply apply(Commit commit) {
         log.add(List.of(Request.newBuilder().setCommit(commit).build()));
         return member.catchUp().get(0);
@@ -61,9 +56,8 @@ class ApplyErrorsTest {
     }
 
     private void insertChain() {
-        member.transactInFormat1(
-                sql -> sql.update("WITH RECURSIVE n(i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM n LIMIT 1200)"
-                        + " INSERT INTO version SELECT i, i - 1 FROM n"));
+        member.transactInFormat1("WITH RECURSIVE n(i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM n LIMIT 1200)"
+                + " INSERT INTO version SELECT i, i - 1 FROM n");
     }
 
     private void createVersions(String keyType) {
@@ -72,7 +66,7 @@ class ApplyErrorsTest {
                 "CREATE TABLE version(id " + keyType + " PRIMARY KEY, previous " + keyType
                         + " REFERENCES version ON DELETE CASCADE)",
                 "CREATE INDEX version_previous ON version(previous)");
-        member.transactInFormat1(sql -> sql.update("INSERT INTO version VALUES(1, NULL), (5000, NULL)"));
+        member.transactInFormat1("INSERT INTO version VALUES(1, NULL), (5000, NULL)");
     }
 
     @ParameterizedTest
@@ -80,14 +74,15 @@ class ApplyErrorsTest {
     @Tag("slow")
     void a_cascade_that_has_become_too_deep_is_refused_and_changes_nothing(String sql) throws IOException {
         createVersions("INTEGER");
-        Commit delete = trial(sql);
+        Commit delete = member.commitInFormat1(sql);
         insertChain();
         byte[] before = member.dump();
         for (int attempt = 0; attempt < 2; attempt++) {
             assertThat(apply(delete).getRefused()).contains("trigger");
         }
         assertThat(member.dump()).isEqualTo(before);
-        assertThat(apply(trial("DELETE FROM version WHERE id = 5000")).hasCommitted())
+        assertThat(apply(member.commitInFormat1("DELETE FROM version WHERE id = 5000"))
+                        .hasCommitted())
                 .isTrue();
         assertThatReplayAgrees();
     }
@@ -99,7 +94,7 @@ class ApplyErrorsTest {
     @Test
     void a_recursive_cascade_conflicts_with_concurrent_inserts() {
         createVersions("TEXT");
-        Commit delete = trial("DELETE FROM version WHERE id = '1'");
+        Commit delete = member.commitInFormat1("DELETE FROM version WHERE id = '1'");
         insertChain();
         assertThat(apply(delete).getConflict()).isEqualTo("something in version has changed");
     }
@@ -117,9 +112,9 @@ class ApplyErrorsTest {
                 "CREATE TABLE parent(id INTEGER PRIMARY KEY)",
                 "CREATE TABLE child(id INTEGER PRIMARY KEY, up REFERENCES parent ON DELETE SET NULL)",
                 "CREATE INDEX computed ON child(" + expression + ")");
-        member.transactInFormat1(sql -> sql.update("INSERT INTO parent VALUES(1)"));
-        Commit delete = trial("DELETE FROM parent");
-        member.transactInFormat1(sql -> sql.update("INSERT INTO child VALUES(1, 1)"));
+        member.transactInFormat1("INSERT INTO parent VALUES(1)");
+        Commit delete = member.commitInFormat1("DELETE FROM parent");
+        member.transactInFormat1("INSERT INTO child VALUES(1, 1)");
         byte[] before = member.dump();
         assertThat(apply(delete).getRefused()).contains(error);
         assertThat(member.dump()).isEqualTo(before);
@@ -130,10 +125,11 @@ class ApplyErrorsTest {
     void a_migration_is_refused_if_its_index_fails_for_a_concurrently_inserted_row() throws IOException {
         member.migrateInFormat1("1", "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
         Migrate index = member.migrationInFormat1("2", "CREATE INDEX padded ON t(zeroblob(v))");
-        member.transactInFormat1(sql -> sql.update("INSERT INTO t VALUES(1, 2000000000)"));
+        member.transactInFormat1("INSERT INTO t VALUES(1, 2000000000)");
         log.add(List.of(Request.newBuilder().setMigrate(index).build()));
         assertThat(member.catchUp().get(0).getRefused()).contains("too big");
-        assertThat(apply(trial("DELETE FROM t")).hasCommitted()).isTrue();
+        assertThat(apply(member.commitInFormat1("DELETE FROM t")).hasCommitted())
+                .isTrue();
         assertThatReplayAgrees();
     }
 
@@ -151,7 +147,7 @@ class ApplyErrorsTest {
     @Test
     void a_type_mismatch_does_not_break_later_writes_to_the_table() {
         member.migrateInFormat1("1", "CREATE TABLE t(id INTEGER PRIMARY KEY)");
-        Commit insert = trial("INSERT INTO t VALUES(1)");
+        Commit insert = member.commitInFormat1("INSERT INTO t VALUES(1)");
         Commit wrong = insert.toBuilder()
                 .setSteps(0, Step.newBuilder().addValues(Cells.of("text")))
                 .build();

@@ -34,10 +34,9 @@ class CertifiedDatabaseTest {
         try (LocalMember member = new LocalMember(directory, log)) {
             assertThat(member.isLost()).isTrue();
             assertThat(member.migrateInFormat1("1", ACCOUNTS).getCommitted()).isEqualTo(1);
-            Reply answer = member.transactInFormat1(sql -> sql.update(
-                    "INSERT INTO account VALUES(1, 100, ?), (2, 50, ?), (3, 0, NULL)",
-                    "it's Zoë's \uD83D\uDE00\0;--",
-                    ""));
+            Reply answer = member.transactInFormat1(
+                    "INSERT INTO account VALUES(1, 100, 'it''s Zoë''s \uD83D\uDE00' || char(0) || ';--'),"
+                            + " (2, 50, ''), (3, 0, NULL)");
             assertThat(answer.getCommitted()).isEqualTo(2);
             before = member.dump();
         }
@@ -51,21 +50,6 @@ class CertifiedDatabaseTest {
     }
 
     @Test
-    void a_speculative_run_does_not_change_the_database(@TempDir Path directory) throws IOException {
-        try (LocalMember member = new LocalMember(directory, log)) {
-            member.migrateInFormat1("1", ACCOUNTS);
-            byte[] before = member.dump();
-            var rehearsed = member.rehearse(sql -> {
-                sql.update("INSERT INTO account VALUES(1, 100, 'x')");
-                return sql.queryLong("SELECT balance FROM account");
-            });
-            assertThat(rehearsed.result()).isEqualTo(100L);
-            assertThat(rehearsed.commit()).isNotNull();
-            assertThat(member.dump()).isEqualTo(before);
-        }
-    }
-
-    @Test
     void installing_a_snapshot_produces_an_equal_database(@TempDir Path directory) throws IOException {
         try (LocalMember one = new LocalMember(directory.resolve("one"), log);
                 LocalMember other = new LocalMember(directory.resolve("other"), log)) {
@@ -73,12 +57,12 @@ class CertifiedDatabaseTest {
                     "1",
                     ACCOUNTS,
                     "CREATE TABLE log(id INTEGER PRIMARY KEY AUTOINCREMENT, what ANY) STRICT; CREATE INDEX i ON account(note)");
-            one.transactInFormat1(sql -> sql.update("INSERT INTO log(what) VALUES(1), (2.5), (x''), (x'00ff'), ('t')"));
-            one.transactInFormat1(sql -> sql.update("DELETE FROM log WHERE id > 3"));
+            one.transactInFormat1("INSERT INTO log(what) VALUES(1), (2.5), (x''), (x'00ff'), ('t')");
+            one.transactInFormat1("DELETE FROM log WHERE id > 3");
             other.executeUpTo(1);
             other.install(one);
             assertThat(other.dump()).isEqualTo(one.dump());
-            one.transactInFormat1(sql -> sql.update("INSERT INTO log(what) VALUES('next')"));
+            one.transactInFormat1("INSERT INTO log(what) VALUES('next')");
             other.catchUp();
             assertThat(other.dump()).isEqualTo(one.dump());
             assertThat(other.query("SELECT max(id) AS id FROM log").get(0).getLong("id"))
@@ -94,7 +78,7 @@ class CertifiedDatabaseTest {
         try (LocalMember one = new LocalMember(directory.resolve("one"), log);
                 LocalMember other = new LocalMember(directory.resolve("other"), log)) {
             one.migrateInFormat1("1", ACCOUNTS);
-            one.transactInFormat1(sql -> sql.update("INSERT INTO account VALUES(-5, 1, 'a'), (7, 2, 'b')"));
+            one.transactInFormat1("INSERT INTO account VALUES(-5, 1, 'a'), (7, 2, 'b')");
             other.install(one);
             assertThat(digests(other)).isEqualTo(digests(one)).hasSizeGreaterThan(1);
             try (Connection damaged =

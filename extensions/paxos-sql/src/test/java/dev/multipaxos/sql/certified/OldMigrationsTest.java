@@ -1,12 +1,13 @@
 package dev.multipaxos.sql.certified;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.sql.LocalMember;
-import dev.multipaxos.sql.SqlException;
+import dev.multipaxos.sql.proto.SqlProto.Commit;
 import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
+import dev.multipaxos.sql.proto.SqlProto.Step;
+import dev.multipaxos.sql.sqlite.Cells;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests migrations that can occur in logs written by earlier versions, and whose outcome must never change. Log time is
+ * Tests migrations that can occur in logs of format 1, and whose outcome must never change. Log time is
  * the timestamp in the log. In these tests it lies decades in the past, so a replay must not use the real clock.
  */
 class OldMigrationsTest {
@@ -42,7 +43,15 @@ class OldMigrationsTest {
 
     private void createOffer(String ends) {
         member.migrateInFormat1("1", TABLE);
-        member.transactInFormat1(sql -> sql.update("INSERT INTO offer VALUES(1, ?), (2, NULL)", ends));
+        member.transactInFormat1("INSERT INTO offer VALUES(1, '" + ends + "'), (2, NULL)");
+    }
+
+    /** Appends the insertion of a third offer, for the schema of the second migration. */
+    private Reply insertOffer(String ends) {
+        Step.Builder row = Step.newBuilder().addValues(Cells.of(3L)).addValues(Cells.of(ends));
+        return member.append(Request.newBuilder()
+                .setCommit(Commit.newBuilder().setSchema(2).addSteps(row))
+                .build());
     }
 
     @ParameterizedTest
@@ -59,9 +68,7 @@ class OldMigrationsTest {
         createOffer("1980-01-01");
         member.query("SELECT * FROM offer"); // A pooled connection has now cached the old schema.
         assertThat(member.migrateInFormat1("2", alter).hasCommitted()).isTrue();
-        assertThatThrownBy(
-                        () -> member.transactInFormat1(sql -> sql.update("INSERT INTO offer VALUES(3, '2999-01-01')")))
-                .hasMessageContaining("in a CHECK constraint");
+        assertThat(insertOffer("2999-01-01").getRefused()).contains("in a CHECK constraint");
         assertThat(member.migrateInFormat1("3", "CREATE TABLE other(id INTEGER PRIMARY KEY)")
                         .hasCommitted())
                 .isTrue();
@@ -94,9 +101,7 @@ class OldMigrationsTest {
                                 "2", "ALTER TABLE offer ADD CHECK(date(ends, '+1 day') > '1980' AND ends <> 'now')")
                         .hasCommitted())
                 .isTrue();
-        assertThatThrownBy(
-                        () -> member.transactInFormat1(sql -> sql.update("INSERT INTO offer VALUES(3, '1975-01-01')")))
-                .isInstanceOf(SqlException.Constraint.class);
+        assertThat(insertOffer("1975-01-01").getRefused()).contains("CHECK constraint failed");
     }
 
     @Test
@@ -109,7 +114,7 @@ class OldMigrationsTest {
                 "CREATE UNIQUE INDEX one_row ON offer(id > 0)");
         assertThat(answer.getRefused()).contains("UNIQUE");
         assertThat(member.dump()).isEqualTo(before);
-        assertThat(member.transactInFormat1(sql -> sql.update("INSERT INTO offer VALUES(3, '1960')"))
+        assertThat(member.transactInFormat1("INSERT INTO offer VALUES(3, '1960')")
                         .hasCommitted())
                 .isTrue();
     }
@@ -118,8 +123,7 @@ class OldMigrationsTest {
     void replaying_the_drop_of_a_parent_table_deletes_the_child_rows_as_on_the_other_members() {
         String tables = TABLE + "; CREATE TABLE bid(id INTEGER PRIMARY KEY, offer REFERENCES offer ON DELETE CASCADE)";
         member.migrateInFormat1("1", tables);
-        member.transactInFormat1(
-                sql -> sql.update("INSERT INTO offer VALUES(1, '')") + sql.update("INSERT INTO bid VALUES(1, 1)"));
+        member.transactInFormat1("INSERT INTO offer VALUES(1, '')", "INSERT INTO bid VALUES(1, 1)");
         assertThat(member.migrateInFormat1("2", "DROP TABLE offer").hasCommitted())
                 .isTrue();
         assertThat(member.query("SELECT * FROM bid")).isEmpty();
