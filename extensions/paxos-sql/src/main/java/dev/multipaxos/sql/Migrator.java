@@ -52,7 +52,7 @@ final class Migrator {
         long notUpgradedNanos = 0;
         boolean mayHaveApplied = false;
         while (true) {
-            String waitsFor = "all members to run this version of the library";
+            String waitsFor = "the switch to format 2, which needs every member to connect";
             try {
                 Applied applied = applied(id);
                 if (applied.stored() != null) {

@@ -44,14 +44,4 @@ public interface Sql {
      * @throws SqlException if the statement fails
      */
     long update(String sql, @Nullable Object... arguments);
-
-    /**
-     * Checks that a table exists. Applications need not call this method, because transactions are serializable. The
-     * method matters only during a rolling upgrade from a library version whose transactions had snapshot isolation.
-     * During such an upgrade, the transaction is retried if another transaction changes the table before this one
-     * commits.
-     *
-     * @throws SqlException.Failed if there is no such table
-     */
-    void relyOn(String table);
 }

@@ -1,12 +1,10 @@
 package dev.multipaxos.sql;
 
 import dev.multipaxos.Consistency;
-import dev.multipaxos.sql.certified.CertifiedClient;
 import dev.multipaxos.sql.jdbc.SessionDataSource;
 import dev.multipaxos.sql.machine.SqlCodec;
 import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
-import dev.multipaxos.sql.proto.SqlProto.Result;
 import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.session.RemoteEndpoint;
 import dev.multipaxos.sql.session.Session;
@@ -27,12 +25,10 @@ import org.jspecify.annotations.Nullable;
 public final class SqlClient implements AutoCloseable {
     private final PaxosClient<Request, Reply> client;
     private final Sessions sessions;
-    private final CertifiedClient certified;
 
     private SqlClient(PaxosClient.Builder<Request, Reply> builder) {
         this.client = builder.start();
         this.sessions = new Sessions(new RemoteEndpoint(client));
-        this.certified = new CertifiedClient(client);
     }
 
     /**
@@ -72,8 +68,7 @@ public final class SqlClient implements AutoCloseable {
     public List<SqlResult> execute(SqlBatch batch) {
         List<Statement> statements = batch.statements();
         try (Session session = sessions.open()) {
-            List<Result> results = certified.execute(statements);
-            return Conversions.results(results != null ? results : session.executeAtomically(statements, null));
+            return Conversions.results(session.executeAtomically(statements, null));
         } catch (SqlFailure e) {
             throw Conversions.exception(e.failure());
         }
@@ -89,13 +84,7 @@ public final class SqlClient implements AutoCloseable {
      * @throws SqlException if the query fails
      */
     public List<SqlRow> query(Consistency consistency, String sql, @Nullable Object... arguments) {
-        Statement query = Conversions.statement(sql, true, arguments);
-        try {
-            Result result = certified.query(consistency, query);
-            return result != null ? Conversions.rows(result) : Conversions.query(sessions, consistency, query);
-        } catch (SqlFailure e) {
-            throw Conversions.exception(e.failure());
-        }
+        return Conversions.query(sessions, consistency, Conversions.statement(sql, true, arguments));
     }
 
     /** {@return a JDBC data source with the default settings} Its connections work until this client is closed. */
@@ -152,14 +141,6 @@ public final class SqlClient implements AutoCloseable {
      */
     public void exportDatabase(Path file) throws IOException {
         Transfers.exportDatabase(sessions, file);
-    }
-
-    /**
-     * {@return the number of times that this client has retried a transaction because of a conflict} Batches conflict
-     * only during a rolling upgrade from a version that checked them for conflicts at commit.
-     */
-    public long conflicts() {
-        return certified.conflicts();
     }
 
     /** Closes the client. Pending calls fail. */

@@ -53,7 +53,7 @@ public final class SqlDatabase implements AutoCloseable {
         this.machine = machine;
         this.endpoint = new DeferredEndpoint(node, () -> machine.start(new NodeCluster(node, machine.link())));
         this.sessions = new Sessions(endpoint);
-        this.transactions = new Transactions(node, machine, sessions);
+        this.transactions = new Transactions(machine, sessions);
     }
 
     /**

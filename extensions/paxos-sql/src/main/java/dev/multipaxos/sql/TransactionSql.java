@@ -8,7 +8,6 @@ import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.text.ParsedStatement;
 import dev.multipaxos.sql.text.SqlText;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -16,18 +15,11 @@ import org.jspecify.annotations.Nullable;
 final class TransactionSql implements Sql {
     private final Thread thread = Thread.currentThread();
     private final Function<Statement, Result> execute;
-    private final Consumer<String> relyOn;
     private boolean ended;
     private @Nullable Failure fatal; // why the transaction cannot commit
 
-    /**
-     * Creates an instance.
-     *
-     * @param relyOn checks that a table exists
-     */
-    TransactionSql(Function<Statement, Result> execute, Consumer<String> relyOn) {
+    TransactionSql(Function<Statement, Result> execute) {
         this.execute = execute;
-        this.relyOn = relyOn;
     }
 
     /** Runs the application's function, which may use this instance only until it returns. */
@@ -79,30 +71,16 @@ final class TransactionSql implements Sql {
         return execute(Conversions.statement(sql, false, arguments)).getChanged();
     }
 
-    @Override
-    public void relyOn(String table) {
-        check();
-        try {
-            relyOn.accept(table);
-        } catch (SqlFailure e) {
-            throw noted(e);
-        }
-    }
-
     private Result execute(Statement statement) {
         check();
         try {
             return execute.apply(statement);
         } catch (SqlFailure e) {
-            throw noted(e);
+            if (e.failure().getRolledBack()) {
+                fatal = e.failure();
+            }
+            throw Conversions.exception(e.failure());
         }
-    }
-
-    private SqlException noted(SqlFailure e) {
-        if (e.failure().getRolledBack()) {
-            fatal = e.failure();
-        }
-        return Conversions.exception(e.failure());
     }
 
     private void check() {

@@ -1,23 +1,14 @@
 package dev.multipaxos.sql;
 
-import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosException;
-import dev.multipaxos.PaxosNode;
-import dev.multipaxos.sql.certified.CertifiedDatabase;
-import dev.multipaxos.sql.certified.CertifiedDatabase.Rehearsed;
-import dev.multipaxos.sql.certified.TransactionRetry;
 import dev.multipaxos.sql.machine.SqlStateMachine;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
-import dev.multipaxos.sql.proto.SqlProto.Reply;
-import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.session.Session;
 import dev.multipaxos.sql.session.Sessions;
 import dev.multipaxos.sql.sqlite.SqlFailure;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link SqlDatabase#transact}. Thread-safe. */
@@ -26,21 +17,18 @@ final class Transactions {
 
     private record Committed<T extends @Nullable Object>(T result) {}
 
-    private final PaxosNode<Request, Reply> node;
     private final SqlStateMachine machine;
     private final Sessions sessions;
-    private final TransactionRetry certification = new TransactionRetry();
     private final LongAdder conflicts = new LongAdder();
     private final Set<Thread> running = ConcurrentHashMap.newKeySet();
 
-    Transactions(PaxosNode<Request, Reply> node, SqlStateMachine machine, Sessions sessions) {
-        this.node = node;
+    Transactions(SqlStateMachine machine, Sessions sessions) {
         this.machine = machine;
         this.sessions = sessions;
     }
 
     long conflicts() {
-        return conflicts.sum() + certification.conflicts();
+        return conflicts.sum();
     }
 
     /** Refuses a call that would wait for the write lock that its own thread holds. */
@@ -55,10 +43,6 @@ final class Transactions {
     <T extends @Nullable Object, E extends Exception> T run(SqlTransaction<T, E> transaction) throws E {
         checkNotNested();
         machine.checkMayBlock();
-        Rehearsed<T> certified = machine.isUpgraded() ? null : runCertified(transaction);
-        if (certified != null) {
-            return Transactions.<T, E>outcome(certified);
-        }
         running.add(Thread.currentThread());
         try {
             return runOnLeader(transaction);
@@ -88,7 +72,7 @@ final class Transactions {
     private static <T extends @Nullable Object, E extends Exception> @Nullable Committed<T> attempt(
             Session session, SqlTransaction<T, E> transaction) throws E {
         session.setAutoCommit(false);
-        TransactionSql sql = new TransactionSql(session::executeInTransaction, table -> checkExists(session, table));
+        TransactionSql sql = new TransactionSql(session::executeInTransaction);
         T result;
         try {
             result = sql.run(transaction);
@@ -123,43 +107,5 @@ final class Transactions {
             }
             return false;
         }
-    }
-
-    private static void checkExists(Session session, String table) {
-        String sql = "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = ? COLLATE NOCASE";
-        if (session.executeInTransaction(Conversions.statement(sql, true, new Object[] {table.strip()}))
-                        .getRowsCount()
-                == 0) {
-            throw new SqlException.Failed("relyOn: no such table: " + table, null);
-        }
-    }
-
-    /**
-     * Runs the transaction in the older command format 1, which a cluster uses until all members are upgraded. Returns
-     * null if that format is not in use.
-     */
-    private <T extends @Nullable Object> @Nullable Rehearsed<T> runCertified(SqlTransaction<T, ?> transaction) {
-        CertifiedDatabase.Work<T> work =
-                speculative -> new TransactionSql(speculative::execute, speculative::relyOn).run(transaction);
-        Supplier<TransactionRetry.Attempt<Optional<Rehearsed<T>>>> attempt = () -> {
-            Rehearsed<T> rehearsed = machine.rehearse(work);
-            return new TransactionRetry.Attempt<>(
-                    Optional.ofNullable(rehearsed), rehearsed == null ? null : rehearsed.commit());
-        };
-        return certification
-                .run(() -> node.read(Consistency.LINEARIZABLE, attempt), node::propose)
-                .orElse(null);
-    }
-
-    /**
-     * Returns the result, or rethrows the exception. The cast is unchecked, but the exception is one that the
-     * transaction's function has thrown.
-     */
-    @SuppressWarnings({"unchecked", "NullAway"}) // A non-nullable result is null only if the transaction threw.
-    private static <T extends @Nullable Object, X extends Throwable> T outcome(Rehearsed<T> ended) throws X {
-        if (ended.thrown() != null) {
-            throw (X) ended.thrown();
-        }
-        return ended.result();
     }
 }

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Generates commands of format 1 (the older protocol), which list the changed rows with digests of their previous
+ * Generates commands of format 1, which list the changed rows with digests of their previous
  * content. Some commands match the current rows, and others cause conflicts.
  */
 class CertifiedWorkload implements Workload<Request, Reply>, SteppedMachine.Observer {
@@ -99,12 +99,9 @@ class CertifiedWorkload implements Workload<Request, Reply>, SteppedMachine.Obse
 
     @Override
     public Request query(SplittableRandom random) {
-        Rehearse.Builder batch = Rehearse.newBuilder()
-                .setReadOnly(true)
-                .addAllStatements(new SqlBatch()
-                        .query("SELECT name FROM sqlite_schema WHERE name = 't'")
-                        .statements());
-        return Request.newBuilder().setRehearse(batch).build();
+        return Request.newBuilder()
+                .setRehearse(Rehearse.newBuilder().setKnowsFormat2(true))
+                .build();
     }
 
     @Override

@@ -234,9 +234,9 @@ class CompactionTest {
     }
 
     @Test
-    void the_file_of_an_earlier_version_is_converted() throws Exception {
+    void a_file_without_auto_vacuum_is_converted() throws Exception {
         member.close();
-        StoredFiles.writeAsEarlierVersion(directory);
+        StoredFiles.writeWithoutAutoVacuum(directory);
         member = start();
         assertThat(member.query("PRAGMA auto_vacuum")).hasToString("[{auto_vacuum=0}]");
         var expected = Contents.of(member);

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the switch from command format 1 (the older protocol) to format 2. The switch renumbers rows so that all
+ * Tests the switch from command format 1 to format 2. The switch renumbers rows so that all
  * members have the same rowids. The tests use two members. One has executed the whole log. The other has installed a
  * snapshot of format 1, which does not preserve rowids.
  */

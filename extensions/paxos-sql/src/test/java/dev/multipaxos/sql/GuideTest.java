@@ -38,7 +38,6 @@ class GuideTest {
 
     private static boolean leave(SqlDatabase database, long doctor) {
         return database.transact(sql -> {
-            sql.relyOn("doctor");
             if (sql.queryLong("SELECT count(*) FROM doctor WHERE on_call") < 2) {
                 return false;
             }

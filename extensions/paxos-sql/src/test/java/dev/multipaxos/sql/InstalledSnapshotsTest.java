@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests snapshots of command format 1 (the older protocol). A member that has installed such a snapshot must behave
+ * Tests snapshots of command format 1. A member that has installed such a snapshot must behave
  * like the member that created it. {@link FileSnapshotsTest} covers format 2.
  */
 class InstalledSnapshotsTest {

@@ -42,7 +42,7 @@ class LocalFailuresTest {
             commit = member.commitInFormat1("INSERT INTO t VALUES(1, zeroblob(1000000)), (2, 2)");
         }
         try (Connection connection = Connections.writer(directory.resolve("db-1"))) {
-            CertifiedDatabase database = new CertifiedDatabase(connection, directory.resolve("db-1"), CrashPoints.NONE);
+            CertifiedDatabase database = new CertifiedDatabase(connection, CrashPoints.NONE);
             beginOnFullDisk(connection);
             Request command = Request.newBuilder().setCommit(commit).build();
             assertThatThrownBy(() -> database.apply(new LocalMember.At(2, LocalMember.LOG_TIME), command))
@@ -135,9 +135,10 @@ class LocalFailuresTest {
         }
     }
 
-    /** The logs of earlier versions continue from the state without such a batch. */
+    /** Stored logs continue from the state without such a batch. */
     @Test
-    void a_row_that_earlier_versions_have_rejected_is_still_rejected(@TempDir Path directory) throws IOException {
+    void a_batch_is_rejected_if_the_default_of_its_table_cannot_be_compiled(@TempDir Path directory)
+            throws IOException {
         try (LocalMember member = LocalMember.upgraded(directory, log)) {
             member.migrate("1", "CREATE TABLE t(v NOT NULL DEFAULT (abs((1, 2))))");
             member.migrate("2", "CREATE TABLE other(v NOT NULL DEFAULT (now())); INSERT INTO other VALUES(1)");
@@ -146,10 +147,10 @@ class LocalFailuresTest {
         }
     }
 
-    private Migrate rehearsed(LocalMember member, String id) {
-        Migrate rehearsed = member.migrationInFormat1(id, "ALTER TABLE t ADD COLUMN w");
-        assertThat(rehearsed.getDigest()).isNotEqualTo(ByteString.EMPTY);
-        return rehearsed.toBuilder()
+    private Migrate withWrongDigest(LocalMember member, String id) {
+        Migrate migration = member.migrationInFormat1(id, "ALTER TABLE t ADD COLUMN w");
+        assertThat(migration.getDigest()).isNotEqualTo(ByteString.EMPTY);
+        return migration.toBuilder()
                 .setDigest(ByteString.copyFromUtf8("another schema"))
                 .build();
     }
@@ -160,7 +161,7 @@ class LocalFailuresTest {
         member.migrateInFormat1("1", TABLE);
         byte[] before = member.dump();
         log.add(List.of(Request.newBuilder()
-                .setMigrate(rehearsed(member, "2").toBuilder().setEngine("3.7.0"))
+                .setMigrate(withWrongDigest(member, "2").toBuilder().setEngine("3.7.0"))
                 .build()));
         assertThatThrownBy(member::catchUp)
                 .isInstanceOf(StoreFailedException.class)
@@ -178,8 +179,9 @@ class LocalFailuresTest {
             throws IOException {
         try (LocalMember member = new LocalMember(directory, log)) {
             member.migrateInFormat1("1", TABLE);
-            log.add(List.of(
-                    Request.newBuilder().setMigrate(rehearsed(member, "2")).build()));
+            log.add(List.of(Request.newBuilder()
+                    .setMigrate(withWrongDigest(member, "2"))
+                    .build()));
             Reply answer = member.catchUp().get(0);
             assertThat(answer.getRefused()).contains("no member has tried this migration out");
             assertThat(member.transactInFormat1("INSERT INTO t VALUES(1, 1)").hasCommitted())

@@ -11,7 +11,6 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.service.ClusterDisks;
 import dev.multipaxos.service.ServiceLink;
-import dev.multipaxos.sql.certified.CertifiedDatabase.Rehearsed;
 import dev.multipaxos.sql.certified.MigrateCommands;
 import dev.multipaxos.sql.leader.Cluster;
 import dev.multipaxos.sql.leader.Timeouts;
@@ -38,7 +37,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -87,7 +85,6 @@ public final class LocalMember implements AutoCloseable {
     private volatile @Nullable Throwable stopped; // why applying a proposed command failed
 
     /** Opens the database in a directory. All members share the log, which has a list of commands for each slot. */
-    @SuppressWarnings("NullAway") // The node is null, but only format 1 uses it.
     public LocalMember(Path directory, List<List<Request>> log, CrashPoints crashPoints, Timeouts timeouts)
             throws IOException {
         this.log = log;
@@ -106,7 +103,7 @@ public final class LocalMember implements AutoCloseable {
         machine.attach(cluster);
         endpoint = machine.start(cluster);
         sessions = new Sessions(endpoint);
-        transactions = new Transactions(null, machine, sessions);
+        transactions = new Transactions(machine, sessions);
     }
 
     public LocalMember(Path directory, List<List<Request>> log, CrashPoints crashPoints) throws IOException {
@@ -310,26 +307,13 @@ public final class LocalMember implements AutoCloseable {
 
     // ---- format 1
 
-    /** Runs a transaction speculatively. The database must have a migration of format 1. */
-    public synchronized <T extends @Nullable Object> Rehearsed<T> rehearse(SqlTransaction<T, ?> transaction) {
-        return Objects.requireNonNull(
-                machine.<T>rehearse(trial -> new TransactionSql(trial::execute, trial::relyOn).run(transaction)),
-                "the database is new, or has been upgraded");
-    }
-
     /** {@return the {@linkplain RecordedCommits recorded} command of a transaction on the present state} */
     public synchronized Commit commitInFormat1(String... statements) {
-        if (CommitRecorder.IS_ON) {
-            return CommitRecorder.record(this, List.of(statements), false).commit();
-        }
         return RecordedCommits.find(this, List.of(statements)).commit();
     }
 
     /** Appends the recorded command of a transaction, and checks that it has the recorded response and digest. */
     public synchronized Reply transactInFormat1(String... statements) {
-        if (CommitRecorder.IS_ON) {
-            return CommitRecorder.record(this, List.of(statements), true).reply();
-        }
         RecordedCommits.Recorded recorded = RecordedCommits.find(this, List.of(statements));
         Reply reply = append(Request.newBuilder().setCommit(recorded.commit()).build());
         assertThat(describe(reply)).as("%s", List.of(statements)).isEqualTo(recorded.result());

@@ -183,9 +183,6 @@ class OlderSqliteLogsTest {
                     history.writer.accept(log);
                 }
             }
-            if (CommitRecorder.IS_ON) {
-                CommitRecorder.recordForeignKeys(target);
-            }
         }
     }
 }

@@ -186,7 +186,7 @@ class PragmasTest {
     }
 
     @Test
-    void the_leader_refuses_query_only_from_a_client_of_an_earlier_version(@TempDir Path directory) throws IOException {
+    void the_leader_refuses_query_only_from_a_custom_client(@TempDir Path directory) throws IOException {
         try (LocalMember member = LocalMember.upgraded(directory, new ArrayList<>())) {
             Write write = Write.newBuilder()
                     .setCaller(1)

@@ -3,16 +3,8 @@ package dev.multipaxos.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.sql.proto.SqlProto.Request;
-import dev.multipaxos.sql.proto.SqlProto.Result;
 import dev.multipaxos.sql.sqlite.Cells;
-import dev.multipaxos.sql.sqlite.Connections;
-import dev.multipaxos.sql.sqlite.StatementCache;
-import dev.multipaxos.sql.text.SqlText;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -148,57 +140,6 @@ class RandomValuesTest {
             members.assertThatMembersEqualSqlite();
         }
         assertThat(succeeded).isGreaterThan(STATEMENTS / 5);
-    }
-
-    @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11})
-    void format_1_replicates_every_value_exactly_as_sqlite_stores_it(int schema, @TempDir Path directory)
-            throws Exception {
-        SplittableRandom random = new SplittableRandom(schema);
-        int written = 0;
-        try (Connection plain = Connections.writer(Files.createFile(directory.resolve("plain")));
-                RecordedLog recorded = new RecordedLog(
-                        CommitRecorder.logs(directory).resolve("values-" + schema + ".gz"), directory.resolve("one"))) {
-            LocalMember one = recorded.member();
-            for (SqlText statement : SqlText.statements(TABLES.get(schema))) {
-                Connections.run(plain, statement.text());
-            }
-            recorded.migrate(TABLES.get(schema));
-            for (int i = 0; i < STATEMENTS; i++) {
-                List<@Nullable Object> statement = statement(random);
-                String sql = String.valueOf(statement.get(0));
-                @Nullable
-                Object[] arguments = statement.subList(1, statement.size()).toArray();
-                var trial = one.rehearse(run -> run.update(sql, arguments));
-                if (trial.thrown() instanceof SqlException) {
-                    continue;
-                }
-                assertThat(trial.thrown()).isNull();
-                if (trial.commit() != null) {
-                    assertThat(recorded.append(Request.newBuilder()
-                                            .setCommit(trial.commit())
-                                            .build())
-                                    .hasCommitted())
-                            .isTrue();
-                    written++;
-                }
-                run(plain, sql, arguments);
-            }
-            String all = "SELECT * FROM t ORDER BY a, b";
-            assertThat(one.query(all))
-                    .isEqualTo(Conversions.rows(Result.newBuilder()
-                            .addAllColumns(one.query(all).get(0).columns())
-                            .addAllRows(new StatementCache(plain).rows(all))
-                            .build()));
-        }
-        assertThat(written).isGreaterThan(STATEMENTS / 5);
-    }
-
-    private static void run(Connection plain, String sql, @Nullable Object... arguments) throws SQLException {
-        try (PreparedStatement statement = plain.prepareStatement(sql)) {
-            Cells.bind(statement, Cells.ofArguments(arguments));
-            statement.executeUpdate();
-        }
     }
 
     @ParameterizedTest

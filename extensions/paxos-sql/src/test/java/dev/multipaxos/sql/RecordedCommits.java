@@ -52,7 +52,7 @@ final class RecordedCommits {
         }
     }
 
-    static String key(LocalMember member, List<String> statements) throws IOException {
+    private static String key(LocalMember member, List<String> statements) throws IOException {
         CRC32 state = new CRC32();
         state.update(member.dump());
         return member.slot() + ":" + Long.toHexString(state.getValue()) + "\t" + String.join("; ", statements) + "\t";

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.sql.certified.CertifiedDatabase.Rehearsed;
 import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.sqlite.Cells;
@@ -19,7 +18,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
@@ -58,14 +56,6 @@ final class RecordedLog implements AutoCloseable {
         return append(Request.newBuilder()
                 .setMigrate(member.migrationInFormat1("migration " + log.size(), script))
                 .build());
-    }
-
-    /** {@return the command of format 1 for a transaction; empty if its trial run fails or changes nothing} */
-    Optional<Request> rehearse(String... statements) {
-        Rehearsed<?> trial = member.rehearse(
-                sql -> Arrays.stream(statements).mapToLong(sql::update).sum());
-        return Optional.ofNullable(trial.commit())
-                .map(commit -> Request.newBuilder().setCommit(commit).build());
     }
 
     /** {@return the {@linkplain RecordedCommits recorded} command of a transaction of format 1} */

@@ -76,11 +76,11 @@ class SecureDeleteTest {
     }
 
     @Test
-    void values_that_an_earlier_version_has_deleted_disappear_too() throws Exception {
+    void deleted_values_in_a_file_without_auto_vacuum_disappear_too() throws Exception {
         try (LocalMember member = LocalMember.upgraded(directory, log)) {
             member.migrate("1", TABLES);
         }
-        StoredFiles.writeAsEarlierVersion(directory, INSERT, "DELETE FROM person");
+        StoredFiles.writeWithoutAutoVacuum(directory, INSERT, "DELETE FROM person");
         assertThat(hasSecret(directory)).isTrue();
         try (LocalMember member = new LocalMember(directory, log)) {
             assertThat(text(member.dump()).contains(SECRET)).isFalse();

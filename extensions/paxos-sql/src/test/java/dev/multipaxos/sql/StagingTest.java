@@ -414,7 +414,7 @@ class StagingTest {
         }
     }
 
-    /** The model keeps the chunks in a map, as earlier versions keep them in a table. */
+    /** The model keeps the chunks in a map, and applies nothing before their batch. */
     @Test
     @Tag("slow")
     void random_chunks_and_batches_have_the_outcome_that_the_chunks_alone_decide() throws IOException {

@@ -29,10 +29,10 @@ final class StoredFiles {
     }
 
     /**
-     * Runs statements on the file of a stopped member, after converting it to what earlier versions wrote. Those
-     * neither overwrote deleted values nor returned free pages.
+     * Runs statements on the file of a stopped member, after converting it to a file without auto_vacuum. Such
+     * stored files keep their free pages, and the deleted values in them.
      */
-    static void writeAsEarlierVersion(Path directory, String... statements) throws IOException, SQLException {
+    static void writeWithoutAutoVacuum(Path directory, String... statements) throws IOException, SQLException {
         try (Connection connection = Connections.writer(current(directory))) {
             Connections.run(connection, "PRAGMA auto_vacuum=NONE");
             Connections.run(connection, "VACUUM");

@@ -69,7 +69,7 @@ class TermsTest {
                 .isOne();
     }
 
-    /** A client of an earlier version keeps the number of its transaction in a replay. */
+    /** The member does not rely on its client: this one keeps the number of its transaction in a replay. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void a_transaction_of_an_earlier_term_does_not_commit_what_may_have_run_elsewhere(boolean isOnSnapshot) {

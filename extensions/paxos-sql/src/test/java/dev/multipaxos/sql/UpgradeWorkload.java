@@ -27,7 +27,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * Generates commands of format 1 (the older protocol), then the upgrade to format 2, and then the batches of competing
+ * Generates commands of format 1, then the upgrade to format 2, and then the batches of competing
  * leaders. Some batches are split into chunks. In format 2, equal databases may have different snapshots, so this class
  * does not compare snapshots. It compares the members' rows and rowids after every slot.
  */

@@ -12,7 +12,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies an {@code ALTER TABLE … ADD CHECK} whose outcome could differ between members. Logs of earlier versions
+ * Applies an {@code ALTER TABLE … ADD CHECK} whose outcome could differ between members. Logs of format 1
  * contain such statements. SQLite normally forbids a CHECK constraint to use the clock or the time zone. However, it
  * allows both while it tests the existing rows against a new constraint.
  *

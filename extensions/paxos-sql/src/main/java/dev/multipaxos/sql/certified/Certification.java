@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides in log order whether a transaction may commit, and applies its writes. The command holds the rows that the
- * transaction's trial run changed. Every member reaches the same decision, because all inputs are replicated: the
+ * transaction changed on one member. Every member reaches the same decision, because all inputs are replicated: the
  * command, the rows, the schema, and the slot of each table's last change.
  */
 final class Certification {
@@ -101,7 +101,7 @@ final class Certification {
         }
     }
 
-    /** Validates a command. A member's trial run never produces an invalid command, but a custom client might. */
+    /** Validates a command. A custom client may have proposed an invalid one. */
     private static @Nullable String problem(Schema schema, Commit commit) {
         int tables = schema.tables().size();
         for (int table : commit.getReliedOnList()) {

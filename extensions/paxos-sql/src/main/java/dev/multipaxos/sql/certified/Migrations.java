@@ -12,14 +12,17 @@ import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.SQLiteConnection;
 
 /**
- * Applies the schema migrations of command format 1. A migration is first tried on one member and rolled back (its
- * trial run). Its SQL text is then proposed, and runs on every member.
+ * Applies the schema migrations of command format 1. A migration was tried on one member and rolled back (its trial
+ * run) before its SQL text was proposed. That text runs on every member.
  */
 final class Migrations {
+    private static final Set<String> SCHEMA_VERBS = Set.of("CREATE", "ALTER", "DROP");
+
     private final Statements statements;
     private final ForeignKeyEmulator foreignKeys;
     private final String engine; // the version of SQLite
@@ -110,7 +113,7 @@ final class Migrations {
     private @Nullable String problem(Schema schema, Migrate migration, Instant logTime) throws SQLException {
         dropTriggers(schema);
         for (String sql : migration.getStatementsList()) {
-            if (!StatementPolicy.isSchemaChange(sql)) {
+            if (!isSchemaChange(sql)) {
                 return "this changes no schema (" + SqlText.shown(sql) + ")";
             }
             String problem = apply(migration, sql, logTime);
@@ -122,6 +125,14 @@ final class Migrations {
             return differs(migration, "makes another schema", null);
         }
         return null;
+    }
+
+    /** {@return whether a migration may contain this statement} Stored logs depend on the exact rule. */
+    private static boolean isSchemaChange(String sql) {
+        List<SqlText> statements = SqlText.statements(sql);
+        return statements.size() == 1
+                && SCHEMA_VERBS.contains(statements.get(0).verb())
+                && statements.get(0).tokens().stream().noneMatch(token -> token.isOther(";"));
     }
 
     /** {@return why every member refuses the statement; null if it was executed} */

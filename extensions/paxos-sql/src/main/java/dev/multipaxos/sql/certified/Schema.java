@@ -16,8 +16,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The application's tables, as SQLite describes them.
@@ -49,11 +47,10 @@ record Schema(long number, List<Table> tables) {
         for (int i = 0; i < names.size(); i++) {
             numbers.put(SqlText.folded(names.get(i)), i);
         }
-        List<List<Integer>> followers = followers(connection, names, numbers, Reference::actsOnDelete);
-        List<List<Integer>> cascades = followers(connection, names, numbers, Reference::cascadesOnDelete);
+        List<List<Integer>> followers = followers(connection, names, numbers);
         List<Table> tables = new ArrayList<>();
         for (int i = 0; i < names.size(); i++) {
-            tables.add(table(connection, i, names.get(i), followers.get(i), cascades.get(i)));
+            tables.add(table(connection, i, names.get(i), followers.get(i)));
         }
         return new Schema(number, List.copyOf(tables));
     }
@@ -63,8 +60,7 @@ record Schema(long number, List<Table> tables) {
                 && !SqlText.folded(name).startsWith(RESERVED);
     }
 
-    private static Table table(
-            Connection connection, int index, String name, List<Integer> followers, List<Integer> cascades)
+    private static Table table(Connection connection, int index, String name, List<Integer> followers)
             throws SQLException {
         List<String> columns = new ArrayList<>();
         List<String> types = new ArrayList<>();
@@ -88,14 +84,7 @@ record Schema(long number, List<Table> tables) {
                 .toList();
         boolean isNumber = ordered.size() == 1 && types.get(ordered.get(0)).equalsIgnoreCase("INTEGER");
         return new Table(
-                index,
-                name,
-                List.copyOf(columns),
-                ordered,
-                isNumber,
-                isSequenced(connection, name),
-                followers,
-                cascades);
+                index, name, List.copyOf(columns), ordered, isNumber, isSequenced(connection, name), followers);
     }
 
     private static boolean isSequenced(Connection connection, String table) throws SQLException {
@@ -156,14 +145,13 @@ record Schema(long number, List<Table> tables) {
      * actions, directly or transitively.
      */
     private static List<List<Integer>> followers(
-            Connection connection, List<String> names, Map<String, Integer> numbers, Predicate<Reference> acts)
-            throws SQLException {
+            Connection connection, List<String> names, Map<String, Integer> numbers) throws SQLException {
         List<List<Integer>> direct = new ArrayList<>();
         names.forEach(name -> direct.add(new ArrayList<>()));
         for (int child = 0; child < names.size(); child++) {
             for (Reference foreign : foreignKeys(connection, names.get(child))) {
                 Integer parent = numbers.get(SqlText.folded(foreign.parent()));
-                if (parent != null && acts.test(foreign)) {
+                if (parent != null && foreign.actsOnDelete()) {
                     direct.get(parent).add(child);
                 }
             }
@@ -191,11 +179,7 @@ record Schema(long number, List<Table> tables) {
      */
     private record Reference(String parent, String onDelete) {
         boolean actsOnDelete() {
-            return cascadesOnDelete() || onDelete.startsWith("SET ");
-        }
-
-        boolean cascadesOnDelete() {
-            return onDelete.equals("CASCADE");
+            return onDelete.equals("CASCADE") || onDelete.startsWith("SET ");
         }
     }
 
@@ -208,15 +192,6 @@ record Schema(long number, List<Table> tables) {
             }
         }
         return keys;
-    }
-
-    /** {@return the table of this name, in any letter case; null if there is none} */
-    @Nullable
-    Table table(String name) {
-        return tables.stream()
-                .filter(table -> SqlText.folded(table.name()).equals(SqlText.folded(name)))
-                .findFirst()
-                .orElse(null);
     }
 
     /**

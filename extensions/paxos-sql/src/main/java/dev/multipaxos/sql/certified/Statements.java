@@ -21,10 +21,6 @@ final class Statements {
         return connection;
     }
 
-    boolean has(String sql) {
-        return prepared.containsKey(sql);
-    }
-
     PreparedStatement get(String sql) throws SQLException {
         PreparedStatement statement = prepared.get(sql);
         if (statement == null) {

@@ -1,13 +1,11 @@
 package dev.multipaxos.sql.certified;
 
-import dev.multipaxos.sql.proto.SqlProto.Cell;
 import dev.multipaxos.sql.proto.SqlProto.Row;
 import dev.multipaxos.sql.sqlite.Cells;
 import dev.multipaxos.sql.text.SqlText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /**
  * An application table.
@@ -19,7 +17,6 @@ import java.util.stream.IntStream;
  * @param isSequenced whether the table assigns keys by AUTOINCREMENT, which never reuses a key
  * @param followers the indexes of the tables that change automatically when a row of this table is deleted; may include
  *     this table
- * @param cascades those of the tables in {@code followers} that lose rows by ON DELETE CASCADE
  */
 record Table(
         int index,
@@ -28,13 +25,7 @@ record Table(
         List<Integer> key,
         boolean hasNumberKey,
         boolean isSequenced,
-        List<Integer> followers,
-        List<Integer> cascades) {
-
-    /** {@return the values of the primary key in a row} */
-    List<Cell> keyOf(List<Cell> row) {
-        return key.stream().map(row::get).toList();
-    }
+        List<Integer> followers) {
 
     String selectRow() {
         return "SELECT " + list(columns) + " FROM " + quoted() + whereKey();
@@ -90,7 +81,7 @@ record Table(
                         .collect(Collectors.joining(" AND "));
     }
 
-    /** {@return temporary triggers that report each changed row to a {@link ChangeCapture}} */
+    /** {@return temporary triggers that pass each changed row to the {@link ChangeCapture}} */
     List<String> triggers() {
         List<String> triggers = new ArrayList<>();
         for (ChangeCapture.Change change : ChangeCapture.Change.values()) {
@@ -132,14 +123,6 @@ record Table(
 
     private static String list(List<String> columns) {
         return columns.stream().map(SqlText::quoted).collect(Collectors.joining(","));
-    }
-
-    /** {@return the indexes of the columns that differ} */
-    static List<Integer> differences(List<Cell> before, List<Cell> after) {
-        return IntStream.range(0, before.size())
-                .filter(i -> !before.get(i).equals(after.get(i)))
-                .boxed()
-                .toList();
     }
 
     /** {@return a human-readable description of a row, with its key and the table name} */

@@ -1,7 +1,8 @@
 /**
- * Implements command format 1, which is kept to replay old logs and to serve rolling upgrades. A transaction first runs
- * speculatively on one member and is rolled back (its <i>trial run</i>). Its changed rows are then proposed, and every
- * member checks them for conflicts in log order (<i>certification</i>) before it applies them.
+ * Replays command format 1, which stored logs, snapshots and backups may contain. A new database also has this format
+ * until its leader switches it to format 2. A transaction of format 1 ran on one member, which rolled it back and
+ * proposed its changed rows. Every member checks those rows for conflicts in log order (<i>certification</i>) before it
+ * applies them.
  */
 @NullMarked
 package dev.multipaxos.sql.certified;

@@ -312,8 +312,8 @@ public final class EffectApplier {
         try {
             run(table, effect);
         } catch (SQLException e) {
-            // Any other error must keep rejecting the batch: earlier versions have rejected it, and the log continues
-            // from the state without it. For the same reason, the defaults of other tables stay visible.
+            // Any other error must keep rejecting the batch: stored logs contain such batches, and continue from the
+            // state without them. For the same reason, the defaults of other tables stay visible.
             if (!Connections.isStatementError(e) || Connections.isDeterministic(e)) {
                 throw e;
             }

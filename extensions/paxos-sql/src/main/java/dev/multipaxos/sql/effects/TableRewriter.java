@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Makes the hidden rowids of a table equal on all members, because the older command format 1 let them differ. A rowid
+ * Makes the hidden rowids of a table equal on all members, because command format 1 let them differ. A rowid
  * is hidden if the table has no INTEGER PRIMARY KEY. While the rows are rewritten, the connection sees only a plain
  * table with the same stored columns, so no foreign key, constraint or generated column can interfere. The indexes are
  * rebuilt afterwards.

@@ -126,7 +126,7 @@ final class DatePattern {
     }
 
     /** {@return the default locale, with the Gregorian calendar, in which all text is written} */
-    @SuppressWarnings("PlatformDefault") // Earlier versions and sqlite-jdbc write the names of months in this language.
+    @SuppressWarnings("PlatformDefault") // Stored dates may name months in this language, as sqlite-jdbc does.
     private static Locale localLanguage() {
         return new Locale.Builder()
                 .setLanguageTag(Locale.getDefault().toLanguageTag())

@@ -186,32 +186,4 @@ final class BatchProposer {
     private static Response failed(Failure.Kind kind, String message) {
         return new SqlFailure(kind, message).rolledBack().toResponse();
     }
-
-    /**
-     * Sends a batch to the client instead of proposing it. The batch holds only that client's transaction. This serves
-     * clients that use command format 1, because such a client proposes the batch itself.
-     *
-     * @return whether the client has received a batch to propose
-     */
-    boolean sendToClient(OpenBatch batch) {
-        OpenBatch.Finished only = batch.finished.get(0);
-        try (EffectLog log = batch.log) {
-            if (log.size() > chunkBytes()) {
-                batch.respond(failed(
-                        Failure.Kind.REFUSED,
-                        "the transaction changes too much data for this version of the client: upgrade the client"));
-                return false;
-            }
-            if (log.size() > 0) {
-                only.step()
-                        .setBatch(
-                                batch(batch.base, log.read(0, (int) log.size())).build());
-            }
-            batch.respond(only.response());
-            return log.size() > 0;
-        } catch (IOException e) {
-            batch.respond(failed(Failure.Kind.FAILED, "the leader cannot read the transaction's changes: " + e));
-            return false;
-        }
-    }
 }

@@ -126,8 +126,8 @@ final class LockQueue {
     /**
      * {@return why a step can wait for the lock no longer; null if it can}
      *
-     * @param canUpgrade false if a member runs an earlier version, so that the cluster cannot switch to command format
-     *     2. Only that format has a write lock, so a transaction then fails after a limited wait
+     * @param canUpgrade false if the database has format 1, and the feature level in the log is too low for the switch
+     *     to format 2. Only that format has a write lock, so a transaction then fails after a limited wait
      */
     @Nullable
     SqlFailure failure(Step step, long waitedMillis, boolean canUpgrade) {

@@ -61,13 +61,11 @@ final class OpenBatch {
      * batch, because that transaction's receipt is not in the database yet.
      */
     boolean accepts(Transaction next) {
-        Step step = next.pending;
         return !finished.isEmpty()
                 && !closed
                 && workspace.isOpen()
                 && !workspace.isSchemaChanged()
-                && step != null
-                && !step.proposedByCaller
+                && next.pending != null
                 && !next.wasSuspended
                 && !next.first.hasMigration()
                 && next.first.getSettings().getForeignKeysOff() == foreignKeysOff
@@ -103,8 +101,7 @@ final class OpenBatch {
 
     /**
      * Records a finished transaction, whose response is held until the batch is chosen. If the step asks to commit, or
-     * asks for the outcome of an earlier commit, this also appends a receipt. A client that uses command format 1 gets
-     * no receipt.
+     * asks for the outcome of an earlier commit, this also appends a receipt.
      */
     void add(Transaction transaction, Step step, Response response) {
         Write write = step.write;
@@ -113,8 +110,8 @@ final class OpenBatch {
         }
         finished.add(new Finished(step, response.toBuilder().setBatch(base + 1).build()));
         callers.add(write.getCaller());
-        closed |= step.proposedByCaller || transaction.first.hasMigration();
-        if (!step.proposedByCaller && write.getEnd() != Write.End.ROLLBACK && write.getEnd() != Write.End.NONE) {
+        closed |= transaction.first.hasMigration();
+        if (write.getEnd() != Write.End.ROLLBACK && write.getEnd() != Write.End.NONE) {
             log.append(Effect.newBuilder()
                     .setReceipt(Receipt.newBuilder()
                             .setCaller(write.getCaller())

@@ -43,12 +43,6 @@ public final class Sequencer implements AutoCloseable {
     private static final long BLOCKING_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
-     * A client that uses command format 1 proposes its batch itself. Other transactions wait at most this long for that
-     * batch.
-     */
-    private static final long CLIENT_BATCH_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-
-    /**
      * The state of the member's database.
      *
      * @param file the current file
@@ -84,8 +78,6 @@ public final class Sequencer implements AutoCloseable {
     private long term; // the term of the lock and its queue; 0 while this member does not lead
     private CompletableFuture<?> inFlight = CompletableFuture.completedFuture(true);
     private boolean holderAbandoned; // whether the inbox has a step that abandons the running transaction
-    private long clientBatchBase = -1;
-    private long clientBatchNanos;
     private long tickNanos = System.nanoTime();
 
     public Sequencer(DatabaseFiles files, Timeouts timeouts) {
@@ -296,7 +288,7 @@ public final class Sequencer implements AutoCloseable {
             }
             return false;
         }
-        return current.batch() != clientBatchBase || System.nanoTime() - clientBatchNanos > CLIENT_BATCH_NANOS;
+        return true;
     }
 
     /**
@@ -329,13 +321,8 @@ public final class Sequencer implements AutoCloseable {
                 Objects.requireNonNull(database).engine(),
                 limits,
                 Objects.requireNonNull(background));
-        if (!batch.finished.get(0).step().proposedByCaller) {
-            stalls.allowNanos(2 * batch.workNanos); // Applying a batch takes about as long as executing it did.
-            await(proposer.propose(batch).whenComplete((done, failure) -> stalls.allowNanos(0)));
-        } else if (proposer.sendToClient(batch)) {
-            clientBatchBase = batch.base;
-            clientBatchNanos = System.nanoTime();
-        }
+        stalls.allowNanos(2 * batch.workNanos); // Applying a batch takes about as long as executing it did.
+        await(proposer.propose(batch).whenComplete((done, failure) -> stalls.allowNanos(0)));
     }
 
     /** Takes the database over for the apply thread, until {@link #endApply}. */

@@ -1,6 +1,5 @@
 package dev.multipaxos.sql.leader;
 
-import dev.multipaxos.sql.proto.SqlProto.Batch;
 import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.sqlite.SqlFailure;
@@ -22,34 +21,20 @@ public final class Step {
             Response.newBuilder().setStatus(Response.Status.UNKNOWN).build();
 
     final Write write;
-    final boolean proposedByCaller;
     long waitingSinceNanos = System.nanoTime(); // guarded by the mutex of the sequencer
     volatile long term; // the term of this member when the step was submitted
     volatile @Nullable StallClock stalls; // null until the step is submitted
     private final CompletableFuture<Response> response = new CompletableFuture<>();
     private volatile boolean cancelled;
     private volatile boolean isCallerSilent;
-    private volatile @Nullable Batch batch;
 
-    /**
-     * Creates a step.
-     *
-     * @param proposedByCaller whether the caller is a client that uses command format 1. Such a client proposes the
-     *     transaction's batch itself
-     */
-    public Step(Write write, boolean proposedByCaller) {
+    public Step(Write write) {
         this.write = write;
-        this.proposedByCaller = proposedByCaller;
     }
 
     /** {@return the response} The future always completes. Callbacks that are attached to it must not block. */
     public CompletableFuture<Response> response() {
         return response;
-    }
-
-    /** {@return the batch for the caller to propose; null if there is none} Valid once the response has arrived. */
-    public @Nullable Batch batch() {
-        return batch;
     }
 
     /** {@return for how long the leader has been waiting for the cluster, and thus unable to work on this step} */
@@ -101,10 +86,6 @@ public final class Step {
      */
     boolean staysOpenAfterViolation() {
         return write.getStaysOpenAfterViolation() && write.getStep() > 0 && write.getStatementsCount() == 0;
-    }
-
-    void setBatch(Batch toPropose) {
-        batch = toPropose;
     }
 
     void respond(Response with) {

@@ -46,8 +46,7 @@ record OpenDatabase(
                         + " restart this member with the later version");
             }
             return format == 1
-                    ? new OpenDatabase(
-                            file, statements, engine, new CertifiedDatabase(connection, file, crashPoints), null)
+                    ? new OpenDatabase(file, statements, engine, new CertifiedDatabase(connection, crashPoints), null)
                     : new OpenDatabase(file, statements, engine, null, new EffectApplier(connection));
         } catch (SQLException | IOException | RuntimeException e) {
             connection.close();

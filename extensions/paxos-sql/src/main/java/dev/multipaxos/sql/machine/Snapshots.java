@@ -36,7 +36,7 @@ import org.sqlite.core.DB;
 /**
  * Writes snapshots, and creates database files from them. A database of command format 2 is written as a {@link
  * CompactCopy}, which has neither free space nor remains of deleted values. A database of format 1 is written as a
- * {@link Dump}, which members of earlier versions can read.
+ * {@link Dump}, which is the same on all members although their rowids may differ.
  */
 final class Snapshots {
     private static final OneLineLog LOG = OneLineLog.of(Snapshots.class);

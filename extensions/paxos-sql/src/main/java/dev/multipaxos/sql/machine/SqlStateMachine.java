@@ -8,7 +8,6 @@ import dev.multipaxos.service.LibraryMachine;
 import dev.multipaxos.service.RequestService;
 import dev.multipaxos.service.ServiceLink;
 import dev.multipaxos.spi.StorageException;
-import dev.multipaxos.sql.certified.CertifiedDatabase;
 import dev.multipaxos.sql.effects.RowDigest;
 import dev.multipaxos.sql.leader.Cluster;
 import dev.multipaxos.sql.leader.Sequencer;
@@ -20,6 +19,7 @@ import dev.multipaxos.sql.proto.SqlProto.Request;
 import dev.multipaxos.sql.server.MemberServer;
 import dev.multipaxos.sql.session.Endpoint;
 import dev.multipaxos.sql.sqlite.Connections;
+import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.sqlite.SqliteVersion;
 import dev.multipaxos.sql.sqlite.StatementCache;
 import dev.multipaxos.sql.sqlite.TemporaryFiles;
@@ -85,7 +85,6 @@ public final class SqlStateMachine
     private Timeouts timeouts = Timeouts.DEFAULTS;
     private long slowBatchNanos = Long.MAX_VALUE;
     private long abandonedChunksNanos = Long.MAX_VALUE;
-    private @Nullable String broken; // why this member's database can no longer be trusted
 
     public SqlStateMachine(Path directory) {
         this(directory, Checkpoints.INTERVAL_NANOS, CrashPoints.NONE);
@@ -234,9 +233,6 @@ public final class SqlStateMachine
 
     @Override
     public Reply apply(Context at, Request command) {
-        if (broken != null) {
-            throw new StoreFailedException(broken, null);
-        }
         try {
             store().checkSynced();
             return new CommandApplier(store(), crashPoints).apply(at, command);
@@ -333,8 +329,7 @@ public final class SqlStateMachine
     @Override
     public boolean serve(Request request, Responder<Reply> responder) {
         MemberServer current = server;
-        Rehearse rehearse = request.getRehearse();
-        if (!request.hasCall() && (!request.hasRehearse() || !isUpgraded() || rehearse.getKnowsFormat2())) {
+        if (!request.hasCall()) {
             return false;
         } else if (current == null) {
             responder.redirect(); // The member is starting, and the caller tries again.
@@ -343,54 +338,31 @@ public final class SqlStateMachine
             responder.respond(Reply.newBuilder()
                     .setCall(CallResponse.getDefaultInstance())
                     .build());
-        } else if (request.hasCall()) {
-            current.serve(request.getCall(), responder);
         } else {
-            store().commitDelayed();
-            current.serve(rehearse, responder);
+            current.serve(request.getCall(), responder);
         }
         return true;
     }
 
+    /**
+     * Tells a client whether the database has format 2. A {@code SqlClient} of release 8685de0a2 asks this before its
+     * first call, and repeats the question until the response is true.
+     */
     @Override
     public Reply query(Context at, Request query) {
         if (!query.hasRehearse()) {
             return Reply.newBuilder()
                     .setRefused("a command was sent as a query")
                     .build();
+        } else if (!query.getRehearse().getKnowsFormat2()) {
+            // Such a client would take any response but a failure for the success of its statements.
+            return Reply.newBuilder()
+                    .setFailure(SqlFailure.refused("this client's version of paxos-sql is not supported any more."
+                                    + " Nothing has taken effect. Upgrade the client")
+                            .failure())
+                    .build();
         }
-        Rehearse batch = query.getRehearse();
-        CertifiedDatabase certified = database().certified();
-        if (certified == null || (batch.getKnowsFormat2() && !batch.getReadOnly() && certified.isNew())) {
-            return Reply.newBuilder().setUpgraded(certified == null).build();
-        }
-        try {
-            return certified.rehearse(store().slot(), batch);
-        } catch (SQLException e) {
-            throw broken(e);
-        }
-    }
-
-    /**
-     * Runs a transaction to capture its changes, and then rolls it back. Only command format 1 uses such speculative
-     * runs.
-     *
-     * @return the outcome; null if the database has been upgraded, or is new and about to be upgraded
-     */
-    public <T extends @Nullable Object> CertifiedDatabase.@Nullable Rehearsed<T> rehearse(
-            CertifiedDatabase.Work<T> work) {
-        CertifiedDatabase certified = database().certified();
-        try {
-            return certified == null || certified.isNew() ? null : certified.rehearse(store().slot(), false, work);
-        } catch (SQLException e) {
-            throw broken(e);
-        }
-    }
-
-    private IllegalStateException broken(SQLException e) {
-        broken = "a trial run in " + files.directory() + " could not be rolled back: " + Connections.message(e)
-                + ". None of its changes were committed. " + files.advice(e);
-        return new IllegalStateException(broken, e);
+        return Reply.newBuilder().setUpgraded(database().certified() == null).build();
     }
 
     /** {@return whether this member has applied the upgrade to command format 2} Any thread may call this. */

@@ -230,7 +230,7 @@ final class Staging implements BackgroundApply {
                     .setCaller(ThreadLocalRandom.current().nextLong())
                     .setTransaction(1)
                     .setEnd(Write.End.RESOLVE);
-            sequencer.submit(new Step(empty.build(), false), false);
+            sequencer.submit(new Step(empty.build()), false);
         }
     }
 }

@@ -7,37 +7,27 @@ import dev.multipaxos.sql.leader.Cluster;
 import dev.multipaxos.sql.leader.Sequencer;
 import dev.multipaxos.sql.leader.Step;
 import dev.multipaxos.sql.leader.Timeouts;
-import dev.multipaxos.sql.proto.SqlProto.Batch;
 import dev.multipaxos.sql.proto.SqlProto.Call;
-import dev.multipaxos.sql.proto.SqlProto.Commit;
 import dev.multipaxos.sql.proto.SqlProto.Failure;
 import dev.multipaxos.sql.proto.SqlProto.Read;
-import dev.multipaxos.sql.proto.SqlProto.Rehearse;
-import dev.multipaxos.sql.proto.SqlProto.Rehearsed;
 import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Response;
-import dev.multipaxos.sql.proto.SqlProto.Result;
-import dev.multipaxos.sql.proto.SqlProto.Row;
-import dev.multipaxos.sql.proto.SqlProto.Statement;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.session.Endpoint;
 import dev.multipaxos.sql.session.RemoteChannel;
 import dev.multipaxos.sql.session.RetryTimer;
 import dev.multipaxos.sql.sqlite.SqlFailure;
-import dev.multipaxos.sql.sqlite.SqlLimits;
 import dev.multipaxos.sql.store.Readers;
 import dev.multipaxos.util.OneLineLog;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One member's server, which handles the sessions of this process and the calls of other processes. Writes go to the
@@ -127,95 +117,6 @@ public final class MemberServer implements Endpoint, AutoCloseable {
         calls.serve(call, responder);
     }
 
-    /**
-     * Serves a client that still uses command format 1 after the cluster has upgraded to format 2. Such a client's
-     * requests have no ids, so they cannot be deduplicated. However, if a response contains a command, the client
-     * proposes that command exactly once. This method therefore does not propose the transaction's batch, but returns
-     * it for the client to propose. Apply thread only.
-     */
-    public void serve(Rehearse request, RequestService.Responder<Reply> responder) {
-        if (request.getReadOnly()) {
-            Readers.Opening opening = new Readers.Opening();
-            Readers.Reader reader = opening.by(database.readers());
-            pool.execute(() -> {
-                try (opening) {
-                    responder.respond(toReply(readAll(request, new ReadServer.SharedSnapshot(opening, reader)), null));
-                }
-            });
-            return;
-        }
-        String refusal = responder.writeRefusal();
-        if (refusal != null) {
-            responder.respond(toReply(new SqlFailure(Failure.Kind.DENIED, refusal).toResponse(), null));
-            return;
-        }
-        Write.Builder write = Write.newBuilder()
-                .setCaller(ThreadLocalRandom.current().nextLong())
-                .setTransaction(1)
-                .setLockTimeoutMillis(retryTimeout().toMillis());
-        Step step = new Step(
-                write.addAllStatements(request.getStatementsList())
-                        .setEnd(Write.End.COMMIT)
-                        .build(),
-                true);
-        sequencer.submit(step, false);
-        CompletableFuture<?> unused = step.response().thenAccept(response -> {
-            if (response.getStatus() == Response.Status.OK) {
-                responder.respond(toReply(response, step.batch()));
-            } else {
-                responder.redirect();
-            }
-        });
-    }
-
-    private Response readAll(Rehearse request, ReadServer.SharedSnapshot snapshot) {
-        Response.Builder all = Response.newBuilder();
-        long bytes = 0;
-        try (ReadServer reads = new ReadServer(any -> snapshot, retryTimeout().toMillis())) {
-            for (Statement statement : request.getStatementsList()) {
-                Read.Builder read = Read.newBuilder()
-                        .setConsistency(Consistency.LOCAL.name())
-                        .setCursor(1);
-                read.setSnapshot(all.getResultsCount() == 0 ? Read.Snapshot.BEGIN : Read.Snapshot.CONTINUE);
-                Result.Builder result = all.addResultsBuilder();
-                Response page;
-                read.setStatement(statement);
-                do {
-                    page = reads.read(read.setPosition(result.getRowsCount()).build(), () -> closed);
-                    if (page.getResultsCount() == 0) {
-                        return page.hasFailure()
-                                ? page
-                                : SqlFailure.refused("the member is closing").toResponse();
-                    }
-                    bytes += page.getResults(0).getRowsList().stream()
-                            .mapToLong(Row::getSerializedSize)
-                            .sum();
-                    if (bytes > SqlLimits.RECEIPT_BYTES) {
-                        return SqlFailure.refused("the batch returns more than " + SqlLimits.RECEIPT_BYTES
-                                        + " bytes of rows: fetch fewer at a time, or upgrade the client")
-                                .toResponse();
-                    }
-                    result.mergeFrom(page.getResults(0));
-                    read.clearStatement();
-                } while (page.getMore());
-            }
-        }
-        return all.build();
-    }
-
-    private static Reply toReply(Response response, @Nullable Batch toPropose) {
-        if (response.hasFailure()) {
-            return Reply.newBuilder().setFailure(response.getFailure()).build();
-        }
-        Rehearsed.Builder rehearsed = Rehearsed.newBuilder().addAllResults(response.getResultsList());
-        return Reply.newBuilder()
-                .setRehearsed(
-                        toPropose == null
-                                ? rehearsed
-                                : rehearsed.setCommit(Commit.newBuilder().setBatch(toPropose)))
-                .build();
-    }
-
     @Override
     public void close() {
         closed = true;
@@ -226,7 +127,7 @@ public final class MemberServer implements Endpoint, AutoCloseable {
     private final class RemoteCalls implements CallServer.Handler {
         @Override
         public Step write(Write write) {
-            Step step = new Step(write, false);
+            Step step = new Step(write);
             sequencer.submit(step, false);
             return step;
         }
@@ -278,7 +179,7 @@ public final class MemberServer implements Endpoint, AutoCloseable {
             Response response;
             writesHere = (cluster.link().isLeader() || (writesHere && RemoteChannel.staysOnMember(write))) && !closed;
             if (writesHere) {
-                Step step = new Step(write, false);
+                Step step = new Step(write);
                 cancel = step::cancel;
                 sequencer.submit(step, true);
                 response = await(step);

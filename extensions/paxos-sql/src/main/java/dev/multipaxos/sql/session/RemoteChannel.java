@@ -16,7 +16,6 @@ import dev.multipaxos.sql.proto.SqlProto.Response;
 import dev.multipaxos.sql.proto.SqlProto.Write;
 import dev.multipaxos.sql.sqlite.SqlFailure;
 import dev.multipaxos.sql.sqlite.SqlLimits;
-import dev.multipaxos.wire.ErrorCode;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -258,9 +257,7 @@ public final class RemoteChannel implements Endpoint.Channel {
     }
 
     private static PaxosException failed(PaxosException e, boolean mayExecute, boolean wasReceived) {
-        if (ErrorCode.UNSUPPORTED.isAttachedTo(e)) {
-            throw SqlFailure.notUpgraded().rolledBack();
-        } else if (!mayExecute || e.mayHaveBeenApplied() || (e instanceof PaxosException.QueryFailed && !wasReceived)) {
+        if (!mayExecute || e.mayHaveBeenApplied() || (e instanceof PaxosException.QueryFailed && !wasReceived)) {
             return e;
         }
         return e instanceof PaxosException.NodeStopped

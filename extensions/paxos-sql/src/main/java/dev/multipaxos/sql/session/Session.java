@@ -407,7 +407,7 @@ public final class Session implements AutoCloseable {
             reads.endSnapshot();
             Write.Builder first = firstStep(current.used ? current.settings : settings());
             if (mayUseSnapshot && !current.used && startsWithQuery(statements)) {
-                first.setMayUseSnapshot(true).setExpectsWrite(true);
+                first.setMayUseSnapshot(true);
             }
             onLeader = new LeaderTransaction(caller, first, current.history, retryTimeout);
             current.onLeader = onLeader;
@@ -532,8 +532,8 @@ public final class Session implements AutoCloseable {
                 throw e;
             }
             if (!ending.onLeader.isOpen()) {
-                // The leader has released the lock, because the commit was retried or the leader has an earlier
-                // version. The next statement replays the transaction under a new number.
+                // The leader has released the lock, because the commit was retried. The next statement replays the
+                // transaction under a new number.
                 ending.onLeader = ending.onLeader.reopened();
             }
             transaction = ending;

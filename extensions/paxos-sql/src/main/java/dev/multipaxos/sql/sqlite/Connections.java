@@ -144,7 +144,7 @@ public final class Connections {
     }
 
     /** {@return whether the error lies in the statement, rather than in SQLite's files or memory} */
-    public static boolean isMistake(SQLException failure) {
+    private static boolean isMistake(SQLException failure) {
         return primaryCode(failure) == SQLiteErrorCode.SQLITE_ERROR.code || !(failure instanceof SQLiteException);
     }
 

@@ -33,7 +33,7 @@ public final class LargeStack {
 
     /**
      * Makes LIKE and GLOB refuse the patterns that need a large stack. The connection that applies the log must not
-     * have this limit, because earlier versions have committed transactions without it.
+     * have this limit, because stored logs contain transactions that were committed without it.
      */
     public static void limitPatterns(SQLiteConnection connection) throws SQLException {
         setPatternLimit(connection, SMALL_PATTERN_BYTES_MAX);

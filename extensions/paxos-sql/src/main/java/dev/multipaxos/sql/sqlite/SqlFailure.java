@@ -47,9 +47,9 @@ public final class SqlFailure extends RuntimeException {
      */
     public static SqlFailure notUpgraded() {
         return refused(
-                "this request needs every member to run the current version of paxos-sql, and some member runs an"
-                        + " earlier version or has not been reachable since the upgrade. Nothing has taken effect. Finish the"
-                        + " rolling upgrade, and try again");
+                "the database is still in format 1, which accepts no transactions. It switches to format 2 once every"
+                        + " member has connected to the leader. Nothing has taken effect. Start or remove the members that"
+                        + " are down, and try again");
     }
 
     /** Converts the error that SQLite has reported for a statement. */

@@ -217,7 +217,7 @@ public final class DatabaseFiles {
         }
     }
 
-    /** Earlier versions created the files with the default permissions. */
+    /** An existing directory and its files may have been created with the default permissions. */
     private void restrictAccess() {
         try {
             OwnerOnly.restrict(directory);

@@ -43,7 +43,7 @@ record FoundDatabases(@Nullable Path newest, List<Path> obsolete) {
         long newestSlot = named == null || others.isEmpty() ? -1 : slot(named, Long.MAX_VALUE);
         List<Path> obsolete = new ArrayList<>();
         for (Path file : others.stream().filter(Files::exists).toList()) {
-            if (!isInWalMode(file)) { // It has never been the database. Earlier versions left such files unfinished.
+            if (!isInWalMode(file)) { // It has never been the database. A crash may have left it unfinished.
                 obsolete.add(file);
                 continue;
             }

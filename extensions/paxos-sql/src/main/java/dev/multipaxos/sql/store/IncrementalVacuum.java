@@ -21,7 +21,7 @@ public final class IncrementalVacuum {
 
     private long pages = 256; // the size of the next step
 
-    /** The numbers of a file's free pages. A file of an earlier version cannot return any. */
+    /** The numbers of a file's free pages. A file without {@code auto_vacuum=INCREMENTAL} cannot return any. */
     public record FreePages(long returnable, long unreturnable) {}
 
     public static FreePages freePages(Path file) throws SQLException {

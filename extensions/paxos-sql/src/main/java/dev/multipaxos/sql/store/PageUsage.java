@@ -7,7 +7,7 @@ import java.sql.SQLException;
 /**
  * The size of a database file, and an estimate for a compact copy of it.
  *
- * @param shrinksInPlace whether the file can return free pages. A file of an earlier version cannot
+ * @param shrinksInPlace whether the file can return free pages, which needs {@code auto_vacuum=INCREMENTAL}
  */
 public record PageUsage(long bytes, long neededBytes, boolean shrinksInPlace) {
 

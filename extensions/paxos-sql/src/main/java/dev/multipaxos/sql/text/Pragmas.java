@@ -193,8 +193,8 @@ public final class Pragmas {
             }
             return pragma(Kind.MAINTENANCE, "PRAGMA main." + name + "=" + value, name, value, false);
         } else if (name.equals(QUERY_ONLY)) {
-            // The session handles this pragma and the next one. Their kind and text matter only if a client of an
-            // earlier version sends them to a member, which must then refuse query_only=ON.
+            // The session handles this pragma and the next one. Their kind and text matter only if a custom client
+            // sends them to a member, which must then refuse query_only=ON.
             String on = flag(statement, value);
             return pragma(on.equals("1") ? Kind.SETTING : Kind.QUERY, NO_OP, name, on, false);
         } else if (name.equals(BUSY_TIMEOUT)) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that a database of command format 1 (the older protocol) applies the log and keeps its state across restarts
+ * Tests that a database of command format 1 applies the log and keeps its state across restarts
  * and snapshots.
  */
 class CertifiedDatabaseTest {

@@ -10,7 +10,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.sqlite.SQLiteConnection;
 
-/** Builds the {@link Migrate} commands of format 1, which only earlier versions propose. */
+/** Builds the {@link Migrate} commands of format 1, which the library only replays. */
 public final class MigrateCommands {
     private MigrateCommands() {}
 
