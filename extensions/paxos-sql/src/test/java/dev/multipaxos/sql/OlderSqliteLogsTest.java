@@ -73,9 +73,11 @@ class OlderSqliteLogsTest {
             log.commit("WITH RECURSIVE n(i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM n WHERE i < 1002)"
                     + " INSERT INTO parent SELECT i, i - 1 FROM n");
             assertThat(log.append(delete).getRefused()).contains("too deep");
-            for (int last = 1002; !log.append(delete).hasCommitted(); last--) {
+            for (int last = 1002; last >= 1001; last--) {
+                assertThat(log.append(delete).getRefused()).contains("too deep");
                 log.commit("DELETE FROM parent WHERE id = " + last);
             }
+            assertCommitted(log.append(delete));
         }),
         EVERY_MIGRATION_OF_FORMAT_1(log -> {
             fill(log, "TEXT", "", "CASCADE");

@@ -87,6 +87,27 @@ class ApplyErrorsTest {
         assertThatReplayAgrees();
     }
 
+    /** Without the triggers of {@link ChangeCapture}, SQLite would accept the longer chain too. */
+    @ParameterizedTest
+    @CsvSource({"999, true", "1000, false"})
+    void the_triggers_of_format_1_count_towards_the_depth_of_a_cascade(long length, boolean commits) {
+        member.migrateInFormat1(
+                "1",
+                "CREATE TABLE chain(id INTEGER PRIMARY KEY, up INTEGER REFERENCES chain ON DELETE CASCADE)",
+                "CREATE TABLE leaf(up INTEGER PRIMARY KEY REFERENCES chain ON DELETE CASCADE)",
+                "CREATE INDEX chain_up ON chain(up)");
+        Commit.Builder insert = Commit.newBuilder().setSchema(1);
+        for (long id = 1; id <= length; id++) {
+            insert.addStepsBuilder().addValues(Cells.of(id)).addValues(id == 1 ? Cells.NULL : Cells.of(id - 1));
+        }
+        insert.addStepsBuilder().setTable(1).addValues(Cells.of(length));
+        assertThat(apply(insert.build()).hasCommitted()).isTrue();
+
+        Commit.Builder delete = Commit.newBuilder().setSchema(1);
+        delete.addStepsBuilder().setDeleted(true).getKeyBuilder().addCells(Cells.of(1L));
+        assertThat(apply(delete.build()).hasCommitted()).isEqualTo(commits);
+    }
+
     /**
      * The cascade could reach the concurrently inserted rows in a different order on each member, so the delete must
      * fail with a conflict.
