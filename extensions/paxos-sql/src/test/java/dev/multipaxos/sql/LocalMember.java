@@ -1,5 +1,8 @@
 package dev.multipaxos.sql;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.TextFormat;
 import dev.multipaxos.Consistency;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.DurableStateMachine.Entry;
@@ -8,11 +11,11 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.service.ClusterDisks;
 import dev.multipaxos.service.ServiceLink;
-import dev.multipaxos.sql.certified.CertifiedDatabase.Rehearsed;
 import dev.multipaxos.sql.certified.MigrateCommands;
 import dev.multipaxos.sql.leader.Cluster;
 import dev.multipaxos.sql.leader.Timeouts;
 import dev.multipaxos.sql.machine.SqlStateMachine;
+import dev.multipaxos.sql.proto.SqlProto.Commit;
 import dev.multipaxos.sql.proto.SqlProto.Migrate;
 import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
@@ -34,7 +37,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -83,7 +85,6 @@ public final class LocalMember implements AutoCloseable {
     private volatile @Nullable Throwable stopped; // why applying a proposed command failed
 
     /** Opens the database in a directory. All members share the log, which has a list of commands for each slot. */
-    @SuppressWarnings("NullAway") // The node is null, but only format 1 uses it.
     public LocalMember(Path directory, List<List<Request>> log, CrashPoints crashPoints, Timeouts timeouts)
             throws IOException {
         this.log = log;
@@ -102,7 +103,7 @@ public final class LocalMember implements AutoCloseable {
         machine.attach(cluster);
         endpoint = machine.start(cluster);
         sessions = new Sessions(endpoint);
-        transactions = new Transactions(null, machine, sessions);
+        transactions = new Transactions(machine, sessions);
     }
 
     public LocalMember(Path directory, List<List<Request>> log, CrashPoints crashPoints) throws IOException {
@@ -306,27 +307,30 @@ public final class LocalMember implements AutoCloseable {
 
     // ---- format 1
 
-    /** Runs a transaction speculatively. The database must have a migration of format 1. */
-    public synchronized <T extends @Nullable Object> Rehearsed<T> rehearse(SqlTransaction<T, ?> transaction) {
-        return Objects.requireNonNull(
-                machine.<T>rehearse(trial -> new TransactionSql(trial::execute, trial::relyOn).run(transaction)),
-                "the database is new, or has been upgraded");
+    /** {@return the {@linkplain RecordedCommits recorded} command of a transaction on the present state} */
+    public synchronized Commit commitInFormat1(String... statements) {
+        return RecordedCommits.find(this, List.of(statements)).commit();
     }
 
-    /**
-     * Runs a transaction speculatively, and appends the resulting command. Returns an empty result if it made no
-     * writes.
-     */
-    public Reply transactInFormat1(SqlTransaction<?, ?> transaction) {
-        Rehearsed<?> rehearsed = rehearse(transaction);
-        if (rehearsed.thrown() instanceof RuntimeException known) {
-            throw known;
-        } else if (rehearsed.thrown() != null) {
-            throw new AssertionError(rehearsed.thrown());
-        } else if (rehearsed.commit() == null) {
-            return Reply.getDefaultInstance();
-        }
-        return append(Request.newBuilder().setCommit(rehearsed.commit()).build());
+    /** Appends the recorded command of a transaction, and checks that it has the recorded response and digest. */
+    public synchronized Reply transactInFormat1(String... statements) {
+        RecordedCommits.Recorded recorded = RecordedCommits.find(this, List.of(statements));
+        Reply reply = append(Request.newBuilder().setCommit(recorded.commit()).build());
+        assertThat(describe(reply)).as("%s", List.of(statements)).isEqualTo(recorded.result());
+        return reply;
+    }
+
+    /** {@return one line with the response to the last slot, and in format 1 with that slot's digest} */
+    synchronized String describe(Reply reply) {
+        String response = TextFormat.printer()
+                .emittingSingleLine(true)
+                .printToString(reply)
+                .strip();
+        return machine.isUpgraded()
+                ? response
+                : response + ", digest "
+                        + Long.toHexString(
+                                machine.digest(new At(slot, LOG_TIME)).orElse(0));
     }
 
     /** Builds a migration for this member's schema, as {@link MigrateCommands#next} does. */

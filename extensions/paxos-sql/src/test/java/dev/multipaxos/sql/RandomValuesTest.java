@@ -2,18 +2,9 @@ package dev.multipaxos.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.sql.proto.SqlProto.Reply;
 import dev.multipaxos.sql.proto.SqlProto.Request;
-import dev.multipaxos.sql.proto.SqlProto.Result;
 import dev.multipaxos.sql.sqlite.Cells;
-import dev.multipaxos.sql.sqlite.Connections;
-import dev.multipaxos.sql.sqlite.StatementCache;
-import dev.multipaxos.sql.text.SqlText;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -152,55 +143,6 @@ class RandomValuesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11})
-    void format_1_replicates_every_value_exactly_as_sqlite_stores_it(int schema, @TempDir Path directory)
-            throws Exception {
-        SplittableRandom random = new SplittableRandom(schema);
-        List<List<Request>> log = new ArrayList<>();
-        int written = 0;
-        try (Connection plain = Connections.writer(Files.createFile(directory.resolve("plain")));
-                LocalMember one = new LocalMember(directory.resolve("one"), log);
-                LocalMember other = new LocalMember(directory.resolve("other"), log)) {
-            for (SqlText statement : SqlText.statements(TABLES.get(schema))) {
-                Connections.run(plain, statement.text());
-            }
-            one.migrateInFormat1("1", TABLES.get(schema));
-            for (int i = 0; i < STATEMENTS; i++) {
-                List<@Nullable Object> statement = statement(random);
-                String sql = String.valueOf(statement.get(0));
-                @Nullable
-                Object[] arguments = statement.subList(1, statement.size()).toArray();
-                try {
-                    Reply answer = one.transactInFormat1(run -> run.update(sql, arguments));
-                    assertThat(answer.getConflict() + answer.getRefused())
-                            .as("%s", statement)
-                            .isEmpty();
-                    written += answer.hasCommitted() ? 1 : 0;
-                } catch (SqlException e) {
-                    continue;
-                }
-                run(plain, sql, arguments);
-            }
-            other.catchUp();
-            assertThat(other.dump()).isEqualTo(one.dump());
-            String all = "SELECT * FROM t ORDER BY a, b";
-            assertThat(one.query(all))
-                    .isEqualTo(Conversions.rows(Result.newBuilder()
-                            .addAllColumns(one.query(all).get(0).columns())
-                            .addAllRows(new StatementCache(plain).rows(all))
-                            .build()));
-        }
-        assertThat(written).isGreaterThan(STATEMENTS / 5);
-    }
-
-    private static void run(Connection plain, String sql, @Nullable Object... arguments) throws SQLException {
-        try (PreparedStatement statement = plain.prepareStatement(sql)) {
-            Cells.bind(statement, Cells.ofArguments(arguments));
-            statement.executeUpdate();
-        }
-    }
-
-    @ParameterizedTest
     @ValueSource(ints = {48, 49, 97, 500})
     void a_table_may_have_many_columns(int columns, @TempDir Path directory) throws Exception {
         try (ComparedMembers members = new ComparedMembers(directory)) {
@@ -217,8 +159,8 @@ class RandomValuesTest {
         try (LocalMember one = new LocalMember(directory.resolve("one"), log);
                 LocalMember other = new LocalMember(directory.resolve("other"), log)) {
             one.migrateInFormat1("1", script.get(0));
-            one.transactInFormat1(sql -> sql.update(script.get(1)));
-            one.transactInFormat1(sql -> sql.update(script.get(2)));
+            one.transactInFormat1(script.get(1));
+            one.transactInFormat1(script.get(2));
             other.catchUp();
             assertThat(other.dump()).isEqualTo(one.dump());
             assertThat(other.query("SELECT * FROM \"a \"\"b\"").get(1).values())
