@@ -99,7 +99,7 @@
       <version>7.1.1</version>
       <scope>test</scope>
     </dependency>
-    <!-- The JSON codec of the earlier versions needs Jackson 2. -->
+    <!-- The JSON codec of the previous release needs Jackson 2. -->
     <dependency>
       <groupId>com.fasterxml.jackson.datatype</groupId>
       <artifactId>jackson-datatype-jdk8</artifactId>
@@ -110,6 +110,19 @@
       <groupId>com.fasterxml.jackson.datatype</groupId>
       <artifactId>jackson-datatype-jsr310</artifactId>
       <version>${jackson2.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <!-- The stored data is in tar.xz archives. -->
+    <dependency>
+      <groupId>org.apache.commons</groupId>
+      <artifactId>commons-compress</artifactId>
+      <version>1.28.0</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.tukaani</groupId>
+      <artifactId>xz</artifactId>
+      <version>1.12</version>
       <scope>test</scope>
     </dependency>
     <!-- UpgradeIT starts about a hundred JVMs, and this logger starts faster than Logback. -->
@@ -174,7 +187,7 @@
   </build>
   <profiles>
     <profile>
-      <!-- The default build does not download the compiler, which only KotlinIT needs. -->
+      <!-- The default build does not download these, which only KotlinIT and ReleaseExamplesTest need. -->
       <id>all</id>
       <dependencies>
         <dependency>
@@ -194,6 +207,40 @@
           <artifactId>jackson-module-kotlin</artifactId>
           <version>${jackson.version}</version>
           <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework</groupId>
+          <artifactId>spring-context</artifactId>
+          <version>7.1.1</version>
+          <scope>test</scope>
+          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+        </dependency>
+        <dependency>
+          <groupId>com.zaxxer</groupId>
+          <artifactId>HikariCP</artifactId>
+          <version>7.1.0</version>
+          <scope>test</scope>
+          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+        </dependency>
+        <dependency>
+          <groupId>jakarta.persistence</groupId>
+          <artifactId>jakarta.persistence-api</artifactId>
+          <version>3.2.0</version>
+          <scope>test</scope>
+          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+        </dependency>
+        <dependency>
+          <groupId>org.jooq</groupId>
+          <artifactId>jooq</artifactId>
+          <version>3.21.10</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.flywaydb</groupId>
+          <artifactId>flyway-core</artifactId>
+          <version>13.15.0</version>
+          <scope>test</scope>
+          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
         </dependency>
       </dependencies>
     </profile>

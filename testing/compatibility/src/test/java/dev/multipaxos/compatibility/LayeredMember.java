@@ -116,16 +116,18 @@ public final class LayeredMember {
     /**
      * Starts a node or a host, proposes one command, and stops it.
      *
+     * @param address the address to listen on. The stored address is always the same, and a lone member never uses it
      * @param layers the layers of the state machine, outermost first, such as {@code jdk/wrapper/plain}
      * @return the state after the command
      */
     public static String run(Path directory, String address, boolean isHost, String layers) {
-        Membership alone = Membership.of("1=" + address);
+        Membership alone = Membership.of("1=127.0.0.1:11001");
         FileStorage storage = FileStorage.at(directory).withSegmentBytes(1 << 20);
         Timing patient = Timing.defaults().withCallDeadline(Duration.ofMinutes(2));
         if (!isHost) {
             try (var node = PaxosNode.builder(machine(layers), Codec.utf8(), Codec.utf8())
                     .member(1, alone)
+                    .bind(address)
                     .storage(storage)
                     .timing(patient)
                     .transport(NettyTransport.tcp())
@@ -137,6 +139,7 @@ public final class LayeredMember {
         try (PaxosHost host = PaxosHost.builder()
                 .types(type)
                 .member(1, alone)
+                .bind(address)
                 .storage(storage)
                 .timing(patient)
                 .transport(NettyTransport.tcp())

@@ -4,52 +4,47 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.fixtures.Ports;
 import java.io.IOException;
-import java.net.URLClassLoader;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Replays logs of preview 6 with releases of an application that differ only in a proxy, a wrapper or a callback. */
-@Tag("extended")
+/**
+ * Replays stored logs with releases of an application that differ only in a proxy, a wrapper or a callback. The logs
+ * are those of 805ee1679, the last commit in which a proxy counted as a state machine with callbacks.
+ */
+@Tag("slow")
 class LayeredUpgradeTest {
 
     private static final String A_SESSION = "[1-9]\\d*;";
 
-    /** The last version in which a proxy counted as a state machine with callbacks. */
-    private static URLClassLoader preview;
-
-    private final String address = Ports.freeAddresses(1).get(0);
+    private final String address = Ports.freeAddresses(1).getFirst();
 
     @TempDir
     Path directory;
 
-    @BeforeAll
-    static void load() throws IOException {
-        preview = Version.earlier("805ee1679", Version.location(LayeredMember.class))
-                .newLoader();
+    /**
+     * Extracts a directory, whose name lists the layers of each run that has written to it.
+     *
+     * @return the state after each of these runs
+     */
+    private List<String> extract(String name) throws IOException {
+        new StoredData("805ee1679-layers", name).extractTo(directory);
+        return Files.readAllLines(directory.resolve("states.txt"));
     }
 
-    @AfterAll
-    static void unload() throws IOException {
-        preview.close();
-    }
-
-    private String runPreview(boolean isHost, String layers) throws ReflectiveOperationException {
-        return (String) preview.loadClass(LayeredMember.class.getName())
-                .getMethod("run", Path.class, String.class, boolean.class, String.class)
-                .invoke(null, directory, address, isHost, layers);
+    private String run(boolean isHost, String layers) {
+        return LayeredMember.run(directory.resolve("log"), address, isHost, layers);
     }
 
     @ParameterizedTest
-    @CsvSource({"false,plain", "false,subclass/plain", "false,jdk/plain", "true,plain", "true,subclass/plain"})
-    void every_release_replays_the_sessions_that_the_first_has_seen(boolean isHost, String first) throws Exception {
-        String state = runPreview(isHost, first);
+    @ValueSource(strings = {"node-plain", "node-subclass.plain", "node-jdk.plain", "host-plain", "host-subclass.plain"})
+    void every_release_replays_the_sessions_that_the_first_has_seen(String name) throws IOException {
+        String state = extract(name).getFirst();
         assertThat(state).matches(A_SESSION);
 
         for (String release : new String[] {
@@ -61,7 +56,7 @@ class LayeredUpgradeTest {
             "jdk/renamed"
         }) {
             String before = state;
-            state = LayeredMember.run(directory, address, isHost, release);
+            state = run(name.startsWith("host"), release);
             assertThat(state).as(release).matches(before + A_SESSION);
         }
     }
@@ -69,21 +64,21 @@ class LayeredUpgradeTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void a_cluster_that_has_added_a_proxy_gets_its_sessions_back_or_keeps_its_state_with_a_callback(
-            boolean addsCallback) throws Exception {
-        String acknowledged = runPreview(false, "plain");
-        String altered = runPreview(false, "subclass/plain");
+            boolean addsCallback) throws IOException {
+        List<String> states = extract("node-plain-subclass.plain");
+        String acknowledged = states.get(0);
+        String altered = states.get(1);
         assertThat(altered).startsWith("0;");
 
-        assertThat(LayeredMember.run(directory, address, false, addsCallback ? "subclass/callback" : "subclass/plain"))
+        assertThat(run(false, addsCallback ? "subclass/callback" : "subclass/plain"))
                 .startsWith(addsCallback ? altered : acknowledged);
     }
 
     @Test
-    void a_timer_that_only_a_proxy_has_enabled_still_fires_in_a_replay() throws Exception {
-        String state = runPreview(false, "timer/jdk/plain");
+    void a_timer_that_only_a_proxy_has_enabled_still_fires_in_a_replay() throws IOException {
+        String state = extract("node-timer.jdk.plain").getFirst();
 
         assertThat(state).contains("timer");
-        assertThat(LayeredMember.run(directory, address, false, "timer/jdk/plain"))
-                .matches(state + A_SESSION);
+        assertThat(run(false, "timer/jdk/plain")).matches(state + A_SESSION);
     }
 }

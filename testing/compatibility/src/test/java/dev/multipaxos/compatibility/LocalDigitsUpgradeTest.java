@@ -7,6 +7,7 @@ import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.util.Directories;
 import dev.multipaxos.util.FileNames;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -15,12 +16,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Starts from the trimmed journal and the snapshots that preview 6 has written under a Persian locale. */
-@Tag("extended")
+/**
+ * Starts from the trimmed journal and the snapshots that 805ee1679 has written under a Persian locale. That commit
+ * overlooked such snapshots at a restart, so each directory also has one that an earlier run has left behind.
+ */
+@Tag("slow")
 class LocalDigitsUpgradeTest {
-    private static final Path PROGRAMS = Version.location(TrimmingMember.class);
-
-    private final String address = Ports.freeAddresses(1).get(0);
 
     @TempDir
     Path directory;
@@ -28,33 +29,36 @@ class LocalDigitsUpgradeTest {
     /** The locale {@code C} limits the JVM's file names to ASCII. */
     @ParameterizedTest
     @CsvSource({"node, fa, C.UTF-8", "host, en, C"})
-    void all_commands_survive_the_upgrade(String kind, String language, String system) throws Exception {
-        Version preview = Version.earlier("805ee1679", PROGRAMS);
-        run(preview, "fa", "C.UTF-8", kind, "once"); // The next run overlooks this snapshot, and leaves it behind.
-        long commands = run(preview, "fa", "C.UTF-8", kind, "trim");
+    void all_commands_survive_the_upgrade(String kind, String language, String system) throws IOException {
+        new StoredData("805ee1679-digits", kind).extractTo(directory);
+        long commands = commands(Files.readString(directory.resolve("output.txt")));
         assertThat(snapshots()).hasSizeGreaterThan(1).noneMatch(FileNames::isAscii);
 
-        assertThat(run(Version.today(PROGRAMS), language, system, kind, "once")).isEqualTo(commands + 1);
+        String output = Launcher.java(TrimmingMember.class)
+                .options(Launcher.SHORT_RUN)
+                .options("-Duser.language=" + language, "-Duser.country=IR")
+                .environment(all -> all.put("LC_ALL", system))
+                .arguments(
+                        directory.resolve("log").toString(),
+                        Ports.freeAddresses(1).getFirst(),
+                        kind,
+                        "once")
+                .timeout(Duration.ofMinutes(1))
+                .run()
+                .assertCode(0);
+
+        assertThat(commands(output)).isEqualTo(commands + 1);
         assertThat(snapshots()).filteredOn(FileNames::isAscii).isNotEmpty();
     }
 
     private List<String> snapshots() throws IOException {
-        return Directories.list(directory).stream()
+        return Directories.list(directory.resolve("log")).stream()
                 .map(FileNames::of)
                 .filter(name -> name.startsWith("snapshot-") && !name.endsWith(".new"))
                 .toList();
     }
 
-    private long run(Version version, String language, String system, String kind, String work) {
-        String output = Launcher.java(TrimmingMember.class)
-                .classPath(version.classPathText())
-                .options(Launcher.SHORT_RUN)
-                .options("-Duser.language=" + language, "-Duser.country=IR")
-                .environment(all -> all.put("LC_ALL", system))
-                .arguments(directory.toString(), address, kind, work)
-                .timeout(Duration.ofMinutes(1))
-                .run()
-                .assertCode(0);
+    private static long commands(String output) {
         return Long.parseLong(output.replaceFirst("(?s).*commands: (\\d+).*", "$1"));
     }
 }

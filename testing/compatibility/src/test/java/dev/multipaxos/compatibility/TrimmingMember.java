@@ -52,12 +52,12 @@ public final class TrimmingMember {
     /**
      * Proposes a command and takes a snapshot.
      *
-     * @param arguments the directory, the address, {@code node} or {@code host}, and {@code once} or {@code trim}. The
-     *     latter repeats the work until the first segments of the journal are gone
+     * @param arguments the directory, the address to listen on, {@code node} or {@code host}, and {@code once} or
+     *     {@code trim}. The latter repeats the work until the first segments of the journal are gone
      */
     public static void main(String[] arguments) throws IOException {
         Path directory = Path.of(arguments[0]);
-        Membership alone = Membership.of("1=" + arguments[1]);
+        Membership alone = Membership.of("1=127.0.0.1:11001"); // A lone member never uses its address.
         boolean trims = arguments[3].equals("trim");
         FileStorage storage = FileStorage.at(directory).withSegmentBytes(256 << 10);
         Timing patient = Timing.defaults().withCallDeadline(Duration.ofSeconds(40));
@@ -71,6 +71,7 @@ public final class TrimmingMember {
         if (arguments[2].equals("node")) {
             try (var node = PaxosNode.builder(new Tally(), Codec.utf8(), Codec.int64())
                     .member(1, alone)
+                    .bind(arguments[1])
                     .storage(storage)
                     .timing(patient)
                     .retention(retention)
@@ -84,6 +85,7 @@ public final class TrimmingMember {
         try (PaxosHost host = PaxosHost.builder()
                 .types(type)
                 .member(1, alone)
+                .bind(arguments[1])
                 .storage(storage)
                 .timing(patient)
                 .retention(retention)

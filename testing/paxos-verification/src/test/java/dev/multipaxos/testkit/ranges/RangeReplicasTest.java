@@ -4,9 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.multipaxos.Codec;
 import dev.multipaxos.DurableStateMachine;
-import dev.multipaxos.GroupStatus;
 import dev.multipaxos.ManagedStateMachine;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
@@ -26,12 +24,15 @@ import dev.multipaxos.ranges.proto.RangesProto.Version;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Messages;
 import dev.multipaxos.ranges.wire.Span;
+import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
-import java.net.URL;
-import java.net.URLClassLoader;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -41,42 +42,32 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.SplittableRandom;
-import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Checks that all kinds of replicas of a range (a group that stores a span of keys) compute the same results, digests
- * and snapshots. A replica may keep its state in the heap or in a store, or run an earlier library version.
+ * and snapshots. A replica may keep its state in the heap or in a store, and must equal the recorded replica
+ * of commit e922fe5f.
  */
 @Tag("slow")
 class RangeReplicasTest {
 
     private static final String NAME = GroupNames.of(GroupNames.FIRST);
-    private static final Path EARLIER = Path.of("../compatibility/src/test/earlier/e922fe5f/paxos-ranges.jar");
+    private static final Path RECORDED = Path.of("src/test/resources/range-log-format-1/e922fe5f.gz");
     private static final int SEEDS = Integer.getInteger("replicas.seeds", 16);
 
     private record At(long slot, Instant logTime) implements StateMachine.Context {}
-
-    /** A state machine with its codecs, possibly loaded by another class loader. */
-    private record Replica<C, R>(StateMachine<C, R> machine, Codec<C> requests, Codec<R> answers) {
-        Response apply(At at, Request command) {
-            return Messages.RESPONSES.decode(
-                    answers.encode(machine.apply(at, requests.decode(Messages.REQUESTS.encode(command)))));
-        }
-    }
 
     @Test
     @Tag("extended")
     void a_replica_in_a_store_equals_a_replica_in_the_heap() throws IOException {
         for (int seed = 1; seed <= SEEDS; seed++) {
             CrashingReplica stored = new CrashingReplica(NAME, new SplittableRandom(-seed));
-            Log log = new Log(
-                    seed,
-                    seed % 4 == 0 ? 0 : Messages.FORMAT_2,
-                    new Replica<>(stored, Messages.REQUESTS, Messages.RESPONSES));
+            Log log = new Log(seed, seed % 4 == 0 ? 0 : Messages.FORMAT_2, stored);
             log.run();
             log.deleteAll();
             stored.flush();
@@ -86,51 +77,62 @@ class RangeReplicasTest {
         }
     }
 
-    /** Format 1 is the older command format, which a range uses to stay compatible with the earlier library version. */
+    /** The README beside the recording describes its steps. A snapshot is written only after the next commands. */
     @Test
-    @Tag("extended")
-    @SuppressWarnings("unchecked") // The earlier version has its own message classes.
-    void a_replica_of_format_1_equals_a_replica_of_the_earlier_version() throws Exception {
-        assertThat(EARLIER)
-                .withFailMessage("%s is missing: run bin/earlier-version", EARLIER)
-                .isRegularFile();
-        try (URLClassLoader loader =
-                new URLClassLoader(new URL[] {EARLIER.toUri().toURL()}, new WithoutRanges())) {
-            Class<?> messages = loader.loadClass(Messages.class.getName());
-            Supplier<Optional<GroupStatus>> status = Optional::empty;
-            for (int seed = 1; seed <= SEEDS; seed++) {
-                Object machine = loader.loadClass(RangeMachine.class.getName())
-                        .getConstructor(String.class, Supplier.class)
-                        .newInstance(NAME, status);
-                new Log(
-                                seed,
-                                0,
-                                new Replica<>(
-                                        (StateMachine<Object, Object>) machine,
-                                        (Codec<Object>)
-                                                messages.getField("REQUESTS").get(null),
-                                        (Codec<Object>)
-                                                messages.getField("ANSWERS").get(null)))
-                        .run();
+    void a_replica_of_format_1_gives_the_recorded_results_of_e922fe5f() throws Exception {
+        RangeMachine machine = new RangeMachine(NAME, Optional::empty);
+        Snapshot snapshot = machine.snapshot();
+        byte[] snapshotHash = hash(snapshot);
+        int commands = 0;
+        try (DataInputStream in =
+                new DataInputStream(new BufferedInputStream(new GZIPInputStream(Files.newInputStream(RECORDED))))) {
+            for (int step = in.read(); step >= 0; step = in.read()) {
+                switch (step) {
+                    case 'N' -> machine = new RangeMachine(NAME, Optional::empty);
+                    case 'A' -> {
+                        Response response =
+                                machine.apply(readAt(in), Messages.REQUESTS.decode(Bytes.wrap(readBytes(in))));
+                        assertThat(Messages.RESPONSES.encode(response).toArray())
+                                .as("the response to command %d", ++commands)
+                                .isEqualTo(readBytes(in));
+                    }
+                    case 'D' ->
+                        assertThat(machine.digest(readAt(in)))
+                                .as("the digest after command %d", commands)
+                                .hasValue(in.readLong());
+                    case 'S' -> {
+                        assertThat(hash(snapshot))
+                                .as("the last snapshot before command %d", commands)
+                                .isEqualTo(snapshotHash);
+                        snapshot = machine.snapshot();
+                        snapshotHash = readBytes(in);
+                    }
+                    case 'R' -> machine.restore(new ByteArrayInputStream(bytes(machine.snapshot())));
+                    default -> throw new IOException("unknown step " + step);
+                }
             }
         }
+        assertThat(hash(snapshot)).isEqualTo(snapshotHash);
+        assertThat(commands).isEqualTo(11_166);
     }
 
-    private static final class WithoutRanges extends ClassLoader {
-        @Override
-        protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-            if (name.startsWith("dev.multipaxos.ranges.")) {
-                throw new ClassNotFoundException(name);
-            }
-            return RangeReplicasTest.class.getClassLoader().loadClass(name);
-        }
+    private static At readAt(DataInputStream in) throws IOException {
+        return new At(in.readLong(), Instant.ofEpochMilli(in.readLong()));
+    }
+
+    private static byte[] readBytes(DataInputStream in) throws IOException {
+        return in.readNBytes(in.readInt());
+    }
+
+    private static byte[] hash(Snapshot snapshot) throws IOException, NoSuchAlgorithmException {
+        return MessageDigest.getInstance("SHA-256").digest(bytes(snapshot));
     }
 
     @Test
     void an_interrupted_install_keeps_the_previous_state_and_leaves_no_rows() throws IOException {
         for (int seed = 1; seed <= 8; seed++) {
             CrashingReplica stored = new CrashingReplica(NAME, new SplittableRandom(seed));
-            Log log = new Log(seed, 0, new Replica<>(stored, Messages.REQUESTS, Messages.RESPONSES));
+            Log log = new Log(seed, 0, stored);
             IntStream.range(0, 50).forEach(count -> log.write());
             byte[] before = bytes(stored.snapshot());
 
@@ -215,19 +217,19 @@ class RangeReplicasTest {
         return out.toByteArray();
     }
 
-    /** A random log that is applied to a replica in the heap and to another replica. */
+    /** A random log that is applied to a replica in the heap and to a replica in a store. */
     private static final class Log {
         private final RangeMachine heap = new RangeMachine(NAME, Optional::empty);
         private final int seed;
         private final SplittableRandom random;
         private final int format;
-        private final Replica<?, ?> other;
+        private final CrashingReplica other;
         private final int keys;
         private final int valueBytes;
         private At at = new At(0, Instant.ofEpochSecond(World.EPOCH / 1_000_000));
         private long transfers;
 
-        Log(int seed, int format, Replica<?, ?> other) {
+        Log(int seed, int format, CrashingReplica other) {
             this.seed = seed;
             this.random = new SplittableRandom(seed);
             this.format = format;
@@ -243,7 +245,7 @@ class RangeReplicasTest {
         void run() throws IOException {
             for (int round = 0; round < 6; round++) {
                 Snapshot expected = heap.snapshot();
-                Snapshot actual = other.machine().snapshot();
+                Snapshot actual = other.snapshot();
                 for (int left = random.nextInt(150); left > 0; left--) {
                     write();
                 }
@@ -253,7 +255,7 @@ class RangeReplicasTest {
                 if (random.nextBoolean()) {
                     splitAndMerge();
                 } else if (random.nextBoolean()) {
-                    other.machine().restore(new ByteArrayInputStream(bytes(heap.snapshot())));
+                    other.restore(new ByteArrayInputStream(bytes(heap.snapshot())));
                 }
             }
         }
@@ -267,21 +269,18 @@ class RangeReplicasTest {
                 // A large replica in a store has a digest only at some slots.
                 At compared = LongStream.range(at.slot(), at.slot() + 1_000)
                         .mapToObj(slot -> new At(slot, at.logTime()))
-                        .filter(later -> other.machine().digest(later).isPresent())
+                        .filter(later -> other.digest(later).isPresent())
                         .findFirst()
                         .orElseThrow();
-                assertThat(other.machine().digest(compared)).as("seed %d", seed).isEqualTo(heap.digest(compared));
+                assertThat(other.digest(compared)).as("seed %d", seed).isEqualTo(heap.digest(compared));
             }
-            if (other.machine() instanceof CrashingReplica stored) {
-                Request read = Request.newBuilder()
-                        .setRead(Read.newBuilder()
-                                .setKeys(
-                                        Span.ALL.from(key(random.nextInt(keys))).toKeys())
-                                .setLimit(4)
-                                .setAt(answer.getClock() - random.nextInt(70_000_000)))
-                        .build();
-                assertThat(stored.query(read)).as("seed %d", seed).isEqualTo(heap.query(read));
-            }
+            Request read = Request.newBuilder()
+                    .setRead(Read.newBuilder()
+                            .setKeys(Span.ALL.from(key(random.nextInt(keys))).toKeys())
+                            .setLimit(4)
+                            .setAt(answer.getClock() - random.nextInt(70_000_000)))
+                    .build();
+            assertThat(other.query(read)).as("seed %d", seed).isEqualTo(heap.query(read));
             return answer;
         }
 
