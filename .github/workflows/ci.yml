@@ -15,7 +15,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          fetch-depth: 0 # bin/earlier-version builds the earlier versions from the history.
+          fetch-depth: 0 # bin/earlier-version builds the previous release from the history.
       - uses: actions/cache@v5
         with:
           path: testing/compatibility/src/test/earlier/*/*.jar
@@ -23,10 +23,7 @@ jobs:
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
-          # The last version is the default. JDK 17 builds the previews.
-          java-version: |
-            17
-            25
+          java-version: 25
           cache: maven
       # The script installs these packages itself only when it runs as root.
       - run: sudo apt-get update && sudo apt-get install -y --no-install-recommends strace prometheus
@@ -37,7 +34,7 @@ jobs:
         with:
           python-version: '3.13'
       - run: pip install -r docs/site/requirements.txt
-      - run: JAVA_HOME_17="$JAVA_HOME_17_X64" bash .ci/run all
+      - run: bash .ci/run all
       - if: failure()
         uses: actions/upload-artifact@v7
         with:

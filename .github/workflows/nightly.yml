@@ -31,11 +31,11 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          fetch-depth: 0 # bin/earlier-version builds the earlier versions from the history.
+          fetch-depth: 0 # bin/earlier-version builds the previous release from the history.
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
-          # The last version is the default. Only earlier versions of the library need JDK 17.
+          # The last version is the default. Only the step "upgrade" needs JDK 17.
           java-version: |
             17
             25

@@ -22,11 +22,6 @@ final class HostService implements Service {
 
     @Override
     public Server start(int id, Membership founders, Path directory) {
-        return start(PaxosHost.builder().member(id, founders), directory);
-    }
-
-    /** Starts a host whose builder already has its identity. */
-    Server start(PaxosHost.Builder builder, Path directory) {
         GroupType<Lanes, String, String> memoryType =
                 GroupType.of(MEMORY, name -> new Lanes(), Codec.utf8(), Codec.utf8());
         GroupType<StoredLanes, String, String> storedType = GroupType.stored(
@@ -34,7 +29,9 @@ final class HostService implements Service {
                 (name, store) -> new StoredLanes(directory.resolve("store-" + store)),
                 Codec.utf8(),
                 Codec.utf8());
-        PaxosHost host = builder.storage(Service.storage(directory.resolve("log")))
+        PaxosHost host = PaxosHost.builder()
+                .member(id, founders)
+                .storage(Service.storage(directory.resolve("log")))
                 .transport(NettyTransport.tcp())
                 .timing(TIMING)
                 // A low snapshotEveryBytes makes the host trim its journal often.

@@ -1,31 +1,20 @@
 package dev.multipaxos.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.sql.SqlDataSource;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
 
-/**
- * Uses the database of a {@link SqlService} through JDBC. Writes through JDBC need version 2 of the database's command
- * format, so they are refused until an upgrade has switched the database to that version.
- */
+/** Uses the database of a {@link SqlService} through JDBC. */
 final class JdbcChecks {
     private final DataSource source;
 
     JdbcChecks(String addresses) {
         source = new SqlDataSource("jdbc:multipaxos://" + addresses);
-    }
-
-    void assertWritesAreRefused() {
-        assertThatThrownBy(() -> execute("DELETE FROM step"))
-                .isInstanceOf(SQLException.class)
-                .hasMessageContaining("Finish the rolling upgrade");
     }
 
     /**
@@ -34,25 +23,8 @@ final class JdbcChecks {
      */
     void createTrigger() throws SQLException {
         execute(
-                "CREATE TABLE tally AS SELECT count(*) AS steps, 0 AS writes FROM step",
+                "CREATE TABLE tally AS SELECT count(*) AS steps FROM step",
                 "CREATE TRIGGER count_steps AFTER INSERT ON step BEGIN UPDATE tally SET steps = steps + 1; END");
-    }
-
-    /**
-     * Writes without a pause while a task runs, to keep the database's write lock busy. Each write updates the row that
-     * the trigger of {@link #createTrigger} also updates.
-     */
-    void writeWithoutPauseDuring(Runnable task) throws SQLException {
-        CompletableFuture<?> running = CompletableFuture.runAsync(task);
-        long writes = 0;
-        try (Connection connection = source.getConnection();
-                Statement statement = connection.createStatement()) {
-            do {
-                writes += statement.executeUpdate("UPDATE tally SET writes = writes + 1");
-            } while (!running.isDone());
-        }
-        running.join();
-        assertThat(number("SELECT writes FROM tally")).isEqualTo(writes);
     }
 
     /** Checks that a trigger from {@link #createTrigger} has counted every write once. */

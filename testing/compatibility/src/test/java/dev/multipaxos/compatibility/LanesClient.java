@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
  * A client process that proposes commands and performs reads until its standard input is closed. It runs several lanes
  * (sequences of numbered commands; see {@link Lanes}) and keeps one request in flight per lane. For each input line,
  * the process prints the status of every lane, which is either the last acknowledged number or an error. Like {@link
- * LanesMember}, it uses only the API of the earliest supported version.
+ * LanesMember}, it uses only the API of the previous release.
  */
 final class LanesClient {
 

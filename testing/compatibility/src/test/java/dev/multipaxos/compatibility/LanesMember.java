@@ -15,16 +15,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /**
- * A member process that prints one line for each line of its input, and exits when its input ends. The program must run
- * with several library versions, so it uses only the API of the earliest of those versions.
+ * A member process that prints one line for each line of its input, and exits when its input ends. The program also
+ * runs with the previous release, so it uses only the API of that release.
  */
-@SuppressWarnings("deprecation") // Earlier versions have only the deprecated names.
 final class LanesMember {
 
     private LanesMember() {}
 
     /** Runs a member. The arguments are the member's id, the list of all members, and the member's data directory. */
-    @SuppressWarnings("deprecation") // checks that deprecated API still works
     public static void main(String[] arguments) throws IOException {
         Lanes lanes = new Lanes();
         serve(
@@ -33,8 +31,11 @@ final class LanesMember {
                         .member(Integer.parseInt(arguments[0]), Membership.of(arguments[1].split(",")))
                         .storage(FileStorage.at(Path.of(arguments[2])).withSegmentBytes(16 << 10))
                         .transport(NettyTransport.tcp())
-                        .timing(Timing.defaults().withLease(Timing.defaults().election()))
-                        .retention(new Retention(64 << 10, 32 << 10, 64 << 20)));
+                        .timing(Timing.defaults().withLease(Timing.defaults().electionTimeout()))
+                        .retention(Retention.defaults()
+                                .withSnapshotEveryBytes(64 << 10)
+                                .withKeepBytes(32 << 10)
+                                .withTransferBytesPerSecond(64 << 20)));
     }
 
     static void serve(Lanes lanes, PaxosNode.Builder<String, String> builder) throws IOException {

@@ -21,37 +21,35 @@ import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.Deflater;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import javassist.CtClass;
+import javassist.CtConstructor;
 import javassist.CtMethod;
 import javassist.Modifier;
 import javassist.NotFoundException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks that the current public API is source and binary compatible with that of each earlier version. The jars of
- * those versions are in {@code src/test/earlier}. The guarantee does not cover exhaustive switches or record patterns
- * over types that later versions may extend.
+ * Checks that the current public API is source and binary compatible with that of the previous release, except for the
+ * breaks in {@code api-breaks.txt}. The guarantee does not cover exhaustive switches or record patterns over types that
+ * later versions may extend.
  */
 @Tag("slow")
 class PublicApiTest {
 
     private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
-
-    private static final Optional<String> RECORD = Optional.of(Record.class.getName());
 
     private static final String SHADED = "paxos-shaded";
     private static final Set<String> BUNDLED_IN_SHADED = Set.of("paxos-core", "paxos-storage", "paxos-transport-netty");
@@ -59,26 +57,10 @@ class PublicApiTest {
     /** The published modules that were added after the latest release, and so have no earlier API. */
     private static final Set<String> NOT_YET_RELEASED = Set.of();
 
-    /** The breaks that the changelog lists: a warning that is gone, and the methods that took types of Jackson 2. */
-    private static final Set<String> LISTED_BREAKS = Set.of(
-            "dev.multipaxos.NodeHealth$Reason.STORE_UNENCRYPTED",
-            "dev.multipaxos.codecs.Json.codec(com.fasterxml.jackson.core.type.TypeReference)",
-            "dev.multipaxos.codecs.Json.codec(com.fasterxml.jackson.core.type.TypeReference,java.util.function.Consumer)",
-            "dev.multipaxos.codecs.Json.codec(java.lang.Class,java.util.function.Consumer)");
+    private static final Path LISTED_BREAKS = Path.of("src/test/resources/api-breaks.txt");
 
     private static Path previous() throws IOException {
         return Version.directory(Version.previous());
-    }
-
-    static List<Path> olderVersions() throws IOException {
-        return Version.older().stream().map(Version::directory).toList();
-    }
-
-    static List<Path> olderVersionsWithShadedJar() throws IOException {
-        return Version.older().stream()
-                .filter(Version::hasIntegrations)
-                .map(Version::directory)
-                .toList();
     }
 
     @Test
@@ -104,55 +86,46 @@ class PublicApiTest {
 
     @Test
     void the_public_api_of_the_previous_release_is_still_available() throws IOException {
-        assertAvailable(previous());
-    }
-
-    @ParameterizedTest
-    @Tag("extended")
-    @MethodSource("olderVersions")
-    void the_public_api_of_an_older_version_is_still_available(Path version) throws IOException {
-        assertAvailable(version);
-    }
-
-    private static void assertAvailable(Path version) throws IOException {
+        Path version = previous();
         List<JApiCmpArchive> now = new ArrayList<>();
         for (Path jar : jars(version)) {
             now.add(archive(module(jar), directory(module(jar)).resolve("target/classes")));
         }
-        assertCompatible(version, jars(version), now);
-    }
-
-    @Test
-    void the_shaded_jar_still_has_the_public_api_of_the_previous_release() throws IOException {
-        assertAvailableInShadedJar(previous());
-    }
-
-    @ParameterizedTest
-    @Tag("extended")
-    @MethodSource("olderVersionsWithShadedJar")
-    void the_shaded_jar_still_has_the_public_api_of_an_older_version(Path version) throws IOException {
-        assertAvailableInShadedJar(version);
+        assertCompatible(jars(version), now, listedBreaks());
     }
 
     /** The relocated libraries are not API, so the API of an earlier shaded jar is that of the jars that it bundled. */
-    private static void assertAvailableInShadedJar(Path version) throws IOException {
+    @Test
+    void the_shaded_jar_still_has_the_public_api_of_the_previous_release() throws IOException {
         assumeTrue(Files.isRegularFile(Version.location(PaxosNode.class)), "mvn test builds no jars: run mvn verify");
-        List<Path> bundled = jars(version).stream()
+        List<Path> bundled = jars(previous()).stream()
                 .filter(jar -> BUNDLED_IN_SHADED.contains(module(jar)))
+                .toList();
+        List<String> packages =
+                bundled.stream().flatMap(jar -> exports(jar).stream()).toList();
+        List<String> listed = listedBreaks().stream()
+                .filter(line -> packages.contains(line.replaceFirst("\\.[A-Z].*", "")))
                 .toList();
         String name = SHADED + "-" + findInBom("<version>(.*?)</version>").get(0) + ".jar";
         try (FileSystem shaded =
                 FileSystems.newFileSystem(directory(SHADED).resolve("target").resolve(name))) {
-            assertCompatible(version, bundled, List.of(archive(SHADED, shaded.getPath("/"))));
+            assertCompatible(bundled, List.of(archive(SHADED, shaded.getPath("/"))), listed);
         }
     }
 
-    private static void assertCompatible(Path version, List<Path> jars, List<JApiCmpArchive> now) throws IOException {
+    private static List<String> listedBreaks() throws IOException {
+        return Files.readAllLines(LISTED_BREAKS).stream()
+                .filter(line -> !line.isBlank() && !line.startsWith("#"))
+                .toList();
+    }
+
+    private static void assertCompatible(List<Path> jars, List<JApiCmpArchive> now, List<String> listed)
+            throws IOException {
         Set<String> exported = new HashSet<>();
         List<JApiCmpArchive> then = new ArrayList<>();
         for (Path jar : jars) {
             exported.addAll(exports(jar));
-            then.add(new JApiCmpArchive(jar.toFile(), version.getFileName().toString()));
+            then.add(new JApiCmpArchive(jar.toFile(), Version.previous()));
         }
 
         JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
@@ -167,39 +140,20 @@ class PublicApiTest {
                         .map(CtClass::getPackageName))
                 .as("the compared packages")
                 .containsAll(exported);
-        Map<String, List<String>> breaks = breaks(compared, version.equals(previous()));
-        assertThat(breaks.keySet())
-                .as("the incompatibilities with %s: %s", version.getFileName(), breaks)
-                .containsExactlyInAnyOrderElementsOf(compared.stream()
-                        .flatMap(PublicApiTest::oldMembers)
-                        .filter(LISTED_BREAKS::contains)
-                        .toList());
+        Set<String> breaks = breaks(compared);
+        assertThat(breaks)
+                .withFailMessage(() -> "%s lacks these breaks:%n%s%nand lists these, which are none:%n%s"
+                        .formatted(LISTED_BREAKS, linesOnlyIn(breaks, listed), linesOnlyIn(listed, breaks)))
+                .isEqualTo(Set.copyOf(listed));
     }
 
-    private static Stream<String> oldMembers(JApiClass type) {
-        return Stream.concat(
-                type.getMethods().stream()
-                        .flatMap(method -> method.getOldMethod().stream())
-                        .map(CtMethod::getLongName),
-                type.getFields().stream()
-                        .filter(field -> field.getOldFieldOptional().isPresent())
-                        .map(field -> type.getFullyQualifiedName() + "." + field.getName()));
+    private static String linesOnlyIn(Collection<String> lines, Collection<String> others) {
+        return lines.stream().filter(line -> !others.contains(line)).collect(Collectors.joining("\n"));
     }
 
     @Test
     void the_packages_that_the_previous_release_exported_are_still_exported() throws IOException {
-        assertExported(previous());
-    }
-
-    @ParameterizedTest
-    @Tag("extended")
-    @MethodSource("olderVersions")
-    void the_packages_that_an_older_version_exported_are_still_exported(Path version) throws IOException {
-        assertExported(version);
-    }
-
-    private static void assertExported(Path version) throws IOException {
-        for (Path jar : jars(version)) {
+        for (Path jar : jars(previous())) {
             String now = Files.readString(directory(module(jar)).resolve("src/main/java/module-info.java"));
             assertThat(now).contains("module " + descriptor(jar).name() + " {");
             assertThat(exports(jar))
@@ -258,26 +212,30 @@ class PublicApiTest {
         return new JApiCmpArchive(bytes.toByteArray(), module, "today");
     }
 
-    /** {@return the changes that break sources or binaries, by the type or member that they concern} */
-    private static Map<String, List<String>> breaks(List<JApiClass> compared, boolean isPreviousRelease) {
-        Map<String, List<String>> breaks = new TreeMap<>();
+    /** {@return the changes that break sources or binaries, as lines of {@link #LISTED_BREAKS}} */
+    private static Set<String> breaks(List<JApiClass> compared) {
+        Set<String> breaks = new TreeSet<>();
         for (JApiClass type : compared) {
             String name = type.getFullyQualifiedName();
             if (wasNestedInHiddenInterface(type)) {
                 continue;
             }
             note(breaks, name, type);
-            // Some records of the previews have become classes, which are easier to extend.
-            if (isPreviousRelease
-                    || !type.getSuperclass().getOldSuperclassName().equals(RECORD)) {
-                note(breaks, name + ", its superclass", type.getSuperclass());
+            if (type.getNewClass().isEmpty()) {
+                continue; // The line of a removed type stands for its members too.
             }
+            note(breaks, name + ", its superclass", type.getSuperclass());
             type.getInterfaces()
                     .forEach(each -> note(breaks, name + " implements " + each.getFullyQualifiedName(), each));
             type.getFields().forEach(each -> note(breaks, name + "." + each.getName(), each));
             type.getConstructors().stream()
                     .filter(each -> !wasPackagePrivate(each))
-                    .forEach(each -> noteBehavior(breaks, name + ", a constructor", each));
+                    .forEach(each -> noteBehavior(
+                            breaks,
+                            each.getOldConstructor()
+                                    .map(CtConstructor::getLongName)
+                                    .orElse(name),
+                            each));
             type.getMethods().forEach(each -> {
                 String method = each.getOldMethod().map(CtMethod::getLongName).orElse(name + "." + each.getName());
                 noteBehavior(breaks, method, each);
@@ -306,16 +264,15 @@ class PublicApiTest {
         }
     }
 
-    private static void noteBehavior(Map<String, List<String>> breaks, String what, JApiBehavior behavior) {
+    private static void noteBehavior(Set<String> breaks, String what, JApiBehavior behavior) {
         note(breaks, what, behavior);
         behavior.getParameters().forEach(each -> note(breaks, what, each));
     }
 
-    private static void note(Map<String, List<String>> breaks, String what, JApiCompatibility compared) {
+    private static void note(Set<String> breaks, String what, JApiCompatibility compared) {
         compared.getCompatibilityChanges().stream()
                 .filter(change -> !change.isBinaryCompatible() || !change.isSourceCompatible())
-                .forEach(change -> breaks.computeIfAbsent(what, _ -> new ArrayList<>())
-                        .add(change.getType().name()));
+                .forEach(change -> breaks.add(what + " " + change.getType().name()));
     }
 
     private static Path directory(String module) {

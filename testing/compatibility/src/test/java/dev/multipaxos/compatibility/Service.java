@@ -15,17 +15,16 @@ import java.util.stream.Collectors;
 
 /**
  * A server and a client that exercise one feature of the library by storing {@link Lanes lanes}, which are sequences of
- * numbered writes. A service is compiled for each earlier library version that has its feature (see {@link Version}).
- * It may therefore use only the API of the oldest such version.
+ * numbered writes. A service is compiled for the previous release (see {@link Version}), and also runs with the current
+ * version. It may therefore use only the API that both have.
  */
-@SuppressWarnings("deprecation") // Earlier versions have only the deprecated names.
 interface Service {
 
     Duration DEADLINE = Duration.ofSeconds(90);
     Timing TIMING = Timing.defaults().withCallDeadline(DEADLINE);
 
     /** With these settings, a member trims its journal immediately after each snapshot. */
-    Retention RETENTION = Retention.defaults().withKeepBytes(0).withUnprovedBytes(0);
+    Retention RETENTION = Retention.defaults().withKeepBytes(0).withUnverifiedSnapshotLogBytes(0);
 
     /** Starts an initial member. */
     Server start(int id, Membership founders, Path directory);

@@ -31,21 +31,9 @@ enum ServiceKind {
             case HOST -> new HostService();
             case SQL -> new SqlService();
             case RANGES -> new RangesService();
-            case DISK_RANGES -> load("DiskRangesService");
-            case ROCKS_JSON -> load("JsonService$InRocksDb");
-            case HEAP_JSON -> load("JsonService$InHeap");
+            case DISK_RANGES -> new DiskRangesService();
+            case ROCKS_JSON -> new JsonService.InRocksDb();
+            case HEAP_JSON -> new JsonService.InHeap();
         };
-    }
-
-    /** Creates a service by name, because this enum is also compiled for versions that cannot compile the service. */
-    private static Service load(String name) {
-        try {
-            return Class.forName(Service.class.getPackageName() + "." + name)
-                    .asSubclass(Service.class)
-                    .getDeclaredConstructor()
-                    .newInstance();
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("cannot create the service " + name, e);
-        }
     }
 }

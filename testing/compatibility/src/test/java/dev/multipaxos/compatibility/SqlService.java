@@ -31,8 +31,7 @@ final class SqlService implements Service {
             }
 
             @Override
-            @SuppressWarnings("deprecation") // The earlier version has only this name.
-            public void copiesDiffer(String what) {
+            public void divergenceDetected(String what) {
                 errors.add(what);
             }
         };

@@ -26,28 +26,24 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks that the current version opens data of earlier versions, and that members of an earlier version and of the
- * current version can form one cluster. The test programs are compiled for the earlier version. Each program runs in a
- * separate process, either with the jars of that version or with the current jars. This class tests the previous
- * release, and {@link OlderUpgradeIT} the others.
+ * Checks that the current version opens the data of the previous release, and that members of both can form one
+ * cluster. The test programs are compiled for the release. Each program runs in a separate process, either with the
+ * jars of the release or with the current jars.
  */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS) // The subclass selects other versions.
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // a program that hangs cannot be interrupted
 @Tag("slow")
 class UpgradeIT {
 
-    static final List<ServiceKind> STORES = List.of(ServiceKind.STORE, ServiceKind.SQL);
+    private static final List<ServiceKind> STORES = List.of(ServiceKind.STORE, ServiceKind.SQL);
 
-    /** The services that need {@link Version#hasIntegrations}. They start their members with {@code cluster(...)}. */
-    private static final List<ServiceKind> INTEGRATIONS =
+    /** The services that start their members with {@code cluster(...)}. */
+    private static final List<ServiceKind> AUTOMATIC =
             List.of(ServiceKind.DISK_RANGES, ServiceKind.ROCKS_JSON, ServiceKind.HEAP_JSON);
 
     @TempDir
@@ -56,42 +52,18 @@ class UpgradeIT {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path place;
 
-    MixedCluster cluster;
+    private static Version release;
 
-    List<String> versions() throws IOException {
-        return List.of(Version.previous());
-    }
+    /** The current library, with the programs that were compiled for the release. */
+    private static Version today;
 
-    /** {@return the earlier versions that support membership changes, durable state machines, hosts, SQL and ranges} */
-    List<String> versionsWithServices() throws IOException {
-        return versions().stream().filter(Version::hasServices).toList();
-    }
-
-    List<String> versionsWithIntegrations() throws IOException {
-        return versions().stream().filter(Version::hasIntegrations).toList();
-    }
-
-    /** {@return all services that an earlier version can run} */
-    private static List<ServiceKind> services(String version) {
-        return Stream.of(ServiceKind.values())
-                .filter(service -> Version.hasIntegrations(version) || !INTEGRATIONS.contains(service))
-                .toList();
-    }
-
-    static Version earlier(String version) {
-        return Version.earlier(version, programs.resolve(version));
-    }
-
-    /** {@return the current library, with the programs that were compiled for an earlier version} */
-    static Version today(String version) {
-        return Version.today(programs.resolve(version));
-    }
+    private MixedCluster cluster;
 
     @BeforeAll
-    void compilePrograms() throws IOException {
-        for (String version : versions()) {
-            earlier(version).compile(Files.createDirectory(programs.resolve(version)));
-        }
+    static void compilePrograms() throws IOException {
+        release = Version.earlier(Version.previous(), programs);
+        today = Version.today(programs);
+        release.compile(programs);
     }
 
     @BeforeEach
@@ -110,34 +82,33 @@ class UpgradeIT {
      * recovers the lost data from its peers. Snapshots are sent in both directions between the versions. Once all
      * members are upgraded, the earlier version refuses to open their data.
      */
-    @ParameterizedTest
-    @MethodSource("versions")
-    void members_are_upgraded_and_downgraded_one_by_one_under_load(String version) throws IOException {
+    @Test
+    void members_are_upgraded_and_downgraded_one_by_one_under_load() throws IOException {
         List<Integer> ports = IntStream.of(Ports.free(3)).boxed().toList();
         cluster.configure("1=127.0.0.1:%d,2=localhost:%d,3=LocalHost:%d".formatted(ports.toArray()));
         for (int id = 1; id <= 3; id++) {
-            cluster.start(id, earlier(version));
+            cluster.start(id, release);
         }
-        cluster.startClient("then", 4, earlier(version));
-        cluster.startClient("now", 4, today(version));
+        cluster.startClient("then", 4, release);
+        cluster.startClient("now", 4, today);
         cluster.awaitMore();
         for (int id = 1; id <= 3; id++) {
             cluster.awaitCaughtUp(id);
         }
 
-        cluster.replace(1, today(version));
+        cluster.replace(1, today);
         cluster.kill(2);
         damage(2);
-        cluster.replace(2, today(version));
+        cluster.replace(2, today);
         assertThat(cluster.log(2)).contains("is damaged");
-        cluster.replace(1, earlier(version)); // This works only while member 3 keeps the level down.
-        cluster.replace(1, today(version));
-        cluster.replace(3, today(version));
+        cluster.replace(1, release); // This works only while member 3 keeps the level down.
+        cluster.replace(1, today);
+        cluster.replace(3, today);
         await().atMost(TIMEOUT).until(() -> cluster.log(3).contains("feature level 14; a downgrade"));
         cluster.stop(3);
-        cluster.start(3, earlier(version));
+        cluster.start(3, release);
         assertThat(cluster.member(3).awaitExit()).isNotZero();
-        cluster.start(3, today(version));
+        cluster.start(3, today);
 
         cluster.stopClientsAndVerify();
     }
@@ -146,27 +117,25 @@ class UpgradeIT {
      * The client keeps running during the upgrade, because the client's session is part of the stored data that the new
      * version must read.
      */
-    @ParameterizedTest
-    @MethodSource("versions")
-    void a_command_that_was_executed_without_a_response_is_not_executed_again(String version) throws IOException {
-        executeOneWithoutAnswer(version);
-        cluster.start(1, today(version));
+    @Test
+    void a_command_that_was_executed_without_a_response_is_not_executed_again() throws IOException {
+        executeOneWithoutAnswer();
+        cluster.start(1, today);
         cluster.awaitCaughtUp(1);
         cluster.awaitMore();
         cluster.awaitCaughtUp(1);
     }
 
-    @ParameterizedTest
-    @MethodSource("versions")
-    void a_journal_with_a_torn_tail_opens_with_all_acknowledged_commands(String version) throws IOException {
-        executeOneWithoutAnswer(version);
+    @Test
+    void a_journal_with_a_torn_tail_opens_with_all_acknowledged_commands() throws IOException {
+        executeOneWithoutAnswer();
         long open = cluster.acknowledged().values().iterator().next() + 1;
         CommandLocation torn = find(1, "then1 (" + open + ");").lastEntry().getValue();
         try (RandomAccessFile journal = new RandomAccessFile(torn.file().toFile(), "rw")) {
             journal.seek(torn.at() + 3);
             journal.write(new byte[Math.toIntExact(journal.length() - torn.at() - 3)]);
         }
-        cluster.start(1, today(version));
+        cluster.start(1, today);
         cluster.awaitCaughtUp(1);
         cluster.awaitMore();
         cluster.awaitCaughtUp(1);
@@ -177,10 +146,10 @@ class UpgradeIT {
      * Runs a single-member cluster. The member takes a snapshot, executes more commands, and then halts in the middle
      * of a command.
      */
-    private void executeOneWithoutAnswer(String version) throws IOException {
+    private void executeOneWithoutAnswer() throws IOException {
         cluster.configure("1=" + Ports.freeAddresses(1).get(0));
-        cluster.start(1, earlier(version));
-        cluster.startClient("then", 1, earlier(version));
+        cluster.start(1, release);
+        cluster.startClient("then", 1, release);
         cluster.awaitMore();
         assertThat(cluster.member(1).ask("snapshot")).isNotEqualTo("0");
         cluster.awaitMore();
@@ -192,33 +161,28 @@ class UpgradeIT {
      * The cluster has a single member, so no other member can repair the data. The client's session must also survive
      * the upgrade.
      */
-    @ParameterizedTest
-    @MethodSource("versionsWithServices")
-    void the_data_of_each_service_opens_intact_after_a_kill(String version) throws IOException, SQLException {
-        cluster.bootstrap(1, earlier(version), services(version));
-        cluster.startClient("then", 2, earlier(version));
+    @Test
+    void the_data_of_each_service_opens_intact_after_a_kill() throws IOException, SQLException {
+        cluster.bootstrap(1, release, List.of(ServiceKind.values()));
+        cluster.startClient("then", 2, release);
         cluster.awaitMore();
         JdbcChecks jdbc = new JdbcChecks(cluster.addresses(ServiceKind.SQL));
-        if (Version.hasIntegrations(version)) {
-            jdbc.createTrigger(); // Only a database in format 2 accepts this write.
-            awaitFirstWritesTrimmed(
-                    Stream.concat(STORES.stream(), INTEGRATIONS.stream()).toList());
-        }
+        jdbc.createTrigger();
+        awaitFirstWritesTrimmed(
+                Stream.concat(STORES.stream(), AUTOMATIC.stream()).toList());
         cluster.snapshot(1);
         cluster.awaitMore();
         cluster.kill(1);
 
-        cluster.start(1, today(version));
+        cluster.start(1, today);
         cluster.awaitCaughtUp(1);
         cluster.awaitMore();
         // The next start reads the data that the current version rewrote during its first start.
         cluster.kill(1);
-        cluster.start(1, today(version));
+        cluster.start(1, today);
         cluster.awaitMore();
         cluster.stopClientsAndVerify();
-        if (Version.hasIntegrations(version)) {
-            jdbc.assertTriggerCountedEachStep();
-        }
+        jdbc.assertTriggerCountedEachStep();
     }
 
     /** Waits until each service of member 1 has deleted a segment that holds some of its writes. */
@@ -240,17 +204,14 @@ class UpgradeIT {
      * Members that were started with {@code cluster(...)} keep their ids. Member 2 loses the data of those services
      * during its upgrade, so it must replace itself in a cluster that runs both versions.
      */
-    @ParameterizedTest
-    @MethodSource("versionsWithServices")
-    void each_service_is_upgraded_member_by_member_under_load(String version) throws IOException {
+    @Test
+    void each_service_is_upgraded_member_by_member_under_load() throws IOException {
         // Ranges on disk also exercise hosts and ranges, and RocksDB exercises stores, so those services are left out.
-        List<ServiceKind> services = Version.hasIntegrations(version)
-                ? Stream.concat(Stream.of(ServiceKind.SQL), INTEGRATIONS.stream())
-                        .toList()
-                : services(version);
-        cluster.bootstrap(3, earlier(version), services);
-        cluster.startClient("then", 2, earlier(version));
-        cluster.startClient("now", 1, today(version));
+        List<ServiceKind> services =
+                Stream.concat(Stream.of(ServiceKind.SQL), AUTOMATIC.stream()).toList();
+        cluster.bootstrap(3, release, services);
+        cluster.startClient("then", 2, release);
+        cluster.startClient("now", 1, today);
         cluster.awaitMore();
         cluster.awaitCaughtUp(1);
         cluster.snapshot(
@@ -259,31 +220,30 @@ class UpgradeIT {
         for (int id = 1; id <= 3; id++) {
             cluster.awaitCaughtUp(id % 3 + 1);
             String ids = cluster.member(id).ask("assigned ids");
-            if (id == 2 && Version.hasIntegrations(version)) {
+            if (id == 2) {
                 cluster.kill(id);
-                for (ServiceKind service : INTEGRATIONS) {
+                for (ServiceKind service : AUTOMATIC) {
                     Files.move(cluster.directory(id).resolve(service.name()), place.resolve("lost-" + service));
                 }
-                cluster.replace(id, today(version));
+                cluster.replace(id, today);
                 assertThat(cluster.member(id).ask("assigned ids").split(",", -1))
-                        .hasSameSizeAs(INTEGRATIONS)
+                        .hasSameSizeAs(AUTOMATIC)
                         .doesNotContain("1", "2", "3");
                 continue;
             }
-            cluster.replace(id, today(version));
+            cluster.replace(id, today);
             assertThat(cluster.member(id).ask("assigned ids")).isEqualTo(ids);
         }
         cluster.stopClientsAndVerify();
     }
 
     /** The snapshots contain RocksDB's files, a SQL database in format 2, locks and cursors. */
-    @ParameterizedTest
-    @MethodSource("versionsWithIntegrations")
+    @Test
     @Tag("extended")
-    void snapshots_of_rocksdb_and_sql_are_installed_by_the_other_version(String version) throws SQLException {
+    void snapshots_of_rocksdb_and_sql_are_installed_by_the_other_version() throws SQLException {
         List<ServiceKind> stores = List.of(ServiceKind.SQL, ServiceKind.ROCKS_JSON);
-        cluster.bootstrap(3, earlier(version), stores);
-        cluster.startClient("then", 2, earlier(version));
+        cluster.bootstrap(3, release, stores);
+        cluster.startClient("then", 2, release);
         cluster.awaitMore();
         for (int id = 1; id <= 3; id++) {
             cluster.awaitCaughtUp(id);
@@ -291,8 +251,8 @@ class UpgradeIT {
         JdbcChecks jdbc = new JdbcChecks(cluster.addresses(ServiceKind.SQL));
         jdbc.createTrigger();
 
-        catchUpBySnapshot(1, stores, today(version), earlier(version));
-        catchUpBySnapshot(1, stores, earlier(version), today(version));
+        catchUpBySnapshot(1, stores, today, release);
+        catchUpBySnapshot(1, stores, release, today);
         cluster.stopClientsAndVerify();
         jdbc.assertTriggerCountedEachStep();
     }
@@ -301,7 +261,7 @@ class UpgradeIT {
      * Keeps a member down until the commands that it missed are gone from the disks and the memory of the two other
      * members.
      */
-    void catchUpBySnapshot(int lagging, List<ServiceKind> stores, Version ofLagging, Version ofOthers) {
+    private void catchUpBySnapshot(int lagging, List<ServiceKind> stores, Version ofLagging, Version ofOthers) {
         cluster.stop(lagging);
         // A lane (a client's sequence of numbered commands) has at most one command in flight. If n is the lane's last
         // acknowledged number, command n + 2 has therefore not been proposed yet, and the stopped member will miss it.
@@ -314,14 +274,9 @@ class UpgradeIT {
                     String lane = "then" + store + 1;
                     awaitTrimmed(id, store, lane + " " + (Objects.requireNonNull(acknowledged.get(lane)) + 2) + ";");
                 }
-                if (ofLagging.isEarlierWithIntegrations() || ofOthers.isEarlierWithIntegrations()) {
-                    // The restart leaves no majority. In format 2, a SqlClient retries for only 10 s, whatever its
-                    // deadline is, and a JVM may need longer to start.
-                    cluster.replaceWithoutClients(id, ofOthers);
-                } else {
-                    cluster.stop(id);
-                    cluster.start(id, ofOthers);
-                }
+                // The restart leaves no majority. A SqlClient retries for only 10 s, whatever its deadline is, and a
+                // JVM may need longer to start.
+                cluster.replaceWithoutClients(id, ofOthers);
                 cluster.awaitMore();
             }
         }
@@ -371,23 +326,22 @@ class UpgradeIT {
         }
     }
 
-    @ParameterizedTest
-    @MethodSource("versionsWithServices")
-    void a_node_joins_through_a_member_of_the_other_version(String version) {
+    @Test
+    void a_node_joins_through_a_member_of_the_other_version() {
         List<String> addresses = Ports.freeAddresses(4);
         cluster.configureServices("STORE/1=%s,2=%s".formatted(addresses.toArray()));
-        cluster.start(1, earlier(version));
-        cluster.start(2, earlier(version));
-        cluster.startClient("then", 2, earlier(version));
+        cluster.start(1, release);
+        cluster.start(2, release);
+        cluster.startClient("then", 2, release);
         cluster.awaitMore();
         cluster.snapshot(1);
         cluster.snapshot(2);
 
-        cluster.join(3, today(version), addresses.get(2), addresses.get(0));
+        cluster.join(3, today, addresses.get(2), addresses.get(0));
         cluster.awaitCaughtUp(3);
-        cluster.join(4, earlier(version), addresses.get(3), addresses.get(2));
+        cluster.join(4, release, addresses.get(3), addresses.get(2));
         cluster.awaitCaughtUp(4);
-        cluster.replace(1, today(version)); // During the restart, the quorum needs both new members.
+        cluster.replace(1, today); // During the restart, the quorum needs both new members.
         cluster.stopClientsAndVerify();
     }
 

@@ -33,10 +33,11 @@ record Version(String name, List<Path> classPath, Path jdk, List<String> options
 
     static final Path THIS_JDK = Path.of(System.getProperty("java.home"));
     static final Path EARLIER = Path.of("src/test/earlier");
-    private static final String TODAY = "today";
     private static final Path SOURCES = Path.of("src/test/java/dev/multipaxos/compatibility");
-    private static final List<String> NODE_PROGRAMS = List.of("Lanes", "LanesMember", "LanesClient");
-    private static final List<String> SERVICE_PROGRAMS = List.of(
+    private static final List<String> PROGRAMS = List.of(
+            "Lanes",
+            "LanesMember",
+            "LanesClient",
             "Service",
             "ServiceKind",
             "ServiceMember",
@@ -46,8 +47,7 @@ record Version(String name, List<Path> classPath, Path jdk, List<String> options
             "HostService",
             "SqlService",
             "EmbeddedWriter",
-            "RangesService");
-    private static final List<String> INTEGRATION_PROGRAMS = List.of(
+            "RangesService",
             "DiskRangesService",
             "JsonService",
             "JsonMessage",
@@ -56,21 +56,14 @@ record Version(String name, List<Path> classPath, Path jdk, List<String> options
             "LockChecker",
             "CursorChecker");
 
-    /** {@return the names of all earlier versions, oldest first} */
+    /** {@return the names of the earlier releases, oldest first} */
     static List<String> earlier() throws IOException {
         return Files.readAllLines(EARLIER.resolve("releases.txt"));
     }
 
     /** {@return the name of the previous release} */
     static String previous() throws IOException {
-        List<String> all = earlier();
-        return all.get(all.size() - 1);
-    }
-
-    /** {@return the names of the versions before the previous release} */
-    static List<String> older() throws IOException {
-        List<String> all = earlier();
-        return all.subList(0, all.size() - 1);
+        return earlier().getLast();
     }
 
     /** {@return the earlier version with the given name} */
@@ -79,32 +72,8 @@ record Version(String name, List<Path> classPath, Path jdk, List<String> options
                 name,
                 Stream.of("core", "storage", "transport-netty", "sql", "ranges", "rocksdb", "locks", "codecs")
                         .map(module -> jar(name, module))
-                        .filter(Files::exists)
                         .toList(),
                 programs);
-    }
-
-    /** {@return whether an earlier version has membership changes, durable state machines, hosts, SQL and ranges} */
-    static boolean hasServices(String name) {
-        return Files.exists(jar(name, "ranges"));
-    }
-
-    /**
-     * {@return whether an earlier version has RocksDB, locks, JSON codecs and the shaded jar} Such a version also has
-     * the change feed, {@code cluster(...)} and SQL format 2.
-     */
-    static boolean hasIntegrations(String name) {
-        return Files.exists(jar(name, "rocksdb"));
-    }
-
-    /** {@return whether this is an earlier version that {@linkplain #hasIntegrations has the integrations}} */
-    boolean isEarlierWithIntegrations() {
-        return !name.equals(TODAY) && hasIntegrations(name);
-    }
-
-    /** {@return whether an earlier version understands the mark of a segment that was moved while it was written} */
-    static boolean knowsAbandonedSegments(String name) throws IOException {
-        return earlier().indexOf(name) >= earlier().indexOf("805ee1679");
     }
 
     /** {@return the directory with the jars of an earlier version} Fails the test if the jars are missing. */
@@ -116,13 +85,13 @@ record Version(String name, List<Path> classPath, Path jdk, List<String> options
         return directory;
     }
 
-    static Path jar(String name, String module) {
+    private static Path jar(String name, String module) {
         return directory(name).resolve("paxos-" + module + ".jar");
     }
 
     /** {@return the version that this build has compiled} */
     static Version today(Path programs) {
-        return with(TODAY, library(), programs);
+        return with("today", library(), programs);
     }
 
     private static Version with(String name, List<Path> library, Path programs) {
@@ -171,17 +140,10 @@ record Version(String name, List<Path> classPath, Path jdk, List<String> options
 
     /** Compiles the programs for this version. */
     void compile(Path programs) {
-        List<String> sources = new ArrayList<>(NODE_PROGRAMS);
-        if (hasServices(name)) {
-            sources.addAll(SERVICE_PROGRAMS);
-        }
-        if (hasIntegrations(name)) {
-            sources.addAll(INTEGRATION_PROGRAMS);
-        }
         // Inline string concatenation saves each process the generation of classes at startup.
         List<String> arguments = new ArrayList<>(List.of(
                 "-proc:none", "-nowarn", "-XDstringConcat=inline", "-d", programs.toString(), "-cp", classPathText()));
-        sources.forEach(
+        PROGRAMS.forEach(
                 source -> arguments.add(SOURCES.resolve(source + ".java").toString()));
         assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments.toArray(String[]::new)))
                 .as("exit code of the compiler for %s", name)
