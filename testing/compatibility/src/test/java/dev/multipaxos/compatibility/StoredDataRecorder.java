@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
 final class StoredDataRecorder {
 
     static final int ROUNDS = 12;
-    private static final int ROUNDS_IN_SNAPSHOT = 9;
+    static final int ROUNDS_IN_SNAPSHOT = 9;
     private static final String WITH_BACKUP = "+backup";
 
     private StoredDataRecorder() {}

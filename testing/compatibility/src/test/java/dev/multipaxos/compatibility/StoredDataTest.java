@@ -78,8 +78,8 @@ class StoredDataTest {
         return clusters().stream().filter(data -> data.name().equals("sql-3"));
     }
 
-    static Stream<StoredData> loneNodes() {
-        return VERSIONS.stream().map(version -> new StoredData(version, "node-1"));
+    static Stream<StoredData> haltedNodes() throws IOException {
+        return StoredData.with("state.txt", "halted").stream();
     }
 
     static List<StoredData> backups() throws IOException {
@@ -140,23 +140,34 @@ class StoredDataTest {
         writeSnapshotAndRestart();
     }
 
+    @ParameterizedTest
+    @MethodSource("haltedNodes")
+    @Tag("slow")
+    void a_command_that_was_logged_but_not_answered_is_executed_once(StoredData data) throws IOException {
+        extract(data);
+        start(1);
+
+        List<String> state = member(1).state();
+        assertThat(state.subList(0, state.size() - 1)).isEqualTo(expected);
+        assertThat(state.getLast()).startsWith(HaltingMember.LAST_COMMAND);
+        expected = state;
+        writeSnapshotAndRestart();
+    }
+
     /** Leaves the journal as if the power had failed while the last command was written. */
     @ParameterizedTest
-    @MethodSource("loneNodes")
+    @MethodSource("haltedNodes")
     @Tag("slow")
-    void a_journal_with_a_torn_tail_opens_with_all_earlier_slots(StoredData data) throws IOException {
+    void a_journal_with_a_torn_tail_opens_with_all_acknowledged_commands(StoredData data) throws IOException {
         extract(data);
-        String[] last = expected.getLast().split("(?<=;) | at ", -1); // the command, its slot and its time
         for (Path file : Directories.list(directory.resolve("member-1/log"))) {
             byte[] bytes = Files.readAllBytes(file);
-            int at = new String(bytes, ISO_8859_1).indexOf(last[0]);
+            int at = new String(bytes, ISO_8859_1).indexOf(HaltingMember.LAST_COMMAND);
             if (at >= 0) {
                 Arrays.fill(bytes, at + 3, bytes.length, (byte) 0);
                 Files.write(file, bytes);
             }
         }
-        expected =
-                expected.stream().filter(line -> !line.contains(last[1] + " ")).toList();
         start(1);
 
         assertState();
