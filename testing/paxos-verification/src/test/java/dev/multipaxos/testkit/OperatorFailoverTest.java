@@ -11,7 +11,6 @@ import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Counter;
 import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.BackupReport;
-import dev.multipaxos.operator.BackupResult;
 import dev.multipaxos.operator.FollowListener;
 import dev.multipaxos.operator.FollowStatus;
 import dev.multipaxos.operator.Operator;
@@ -170,15 +169,13 @@ class OperatorFailoverTest {
     }
 
     @Test
-    void a_query_confirms_that_a_backup_is_fresh_if_the_members_do_not_support_read_index_requests()
-            throws IOException {
+    void a_member_that_ignores_the_request_for_a_read_index_confirms_no_backup() {
         fault = (address, request) -> request.fields().getReadIndex() ? new AdminRequest(Task.STATUS, 0, 0) : request;
-        for (int i = 0; i < 3; i++) {
-            write();
-            BackupResult result = operator.backUp(seed, root.resolve("backup-" + i), FRESH);
-            assertThat(result.slot()).isGreaterThanOrEqualTo(acknowledged.slot());
-            assertThat(result.isStale()).isFalse();
-        }
+        Operator impatient = operator.withTimeouts(Duration.ofSeconds(2), LONG);
+
+        assertThatThrownBy(() -> impatient.backUp(seed, root.resolve("backup"), FRESH))
+                .isInstanceOf(PaxosException.Unavailable.class);
+        assertThat(root).isEmptyDirectory();
     }
 
     @Test

@@ -75,7 +75,7 @@ public record MigrationScript(List<String> statements, boolean foreignKeysOff, B
         return digestOf(scripts, SqlText::statementsOfFile);
     }
 
-    /** {@return the digest of scripts in which only a line feed ends a comment, as earlier versions read them} */
+    /** {@return the digest of scripts in which only a line feed ends a comment, as some stored migrations were read} */
     public static ByteString earlierDigestOf(List<String> scripts) {
         return digestOf(scripts, SqlText::statements);
     }

@@ -251,10 +251,9 @@ final class MemberMutants {
                                 "peer/Handshake",
                                 "STRANGERS_REFUSED",
                                 "a new member is rejected by the members that were offline when it was added",
-                                "!members.isMember(member.from()) && !member.levels().covers(FeatureLevels.MEMBERS)",
-                                "!members.isMember(member.from())")
-                        .foundBy(
-                                "runtime.peer.HandshakeTest.a_non_member_is_admitted_only_if_it_supports_membership_changes"),
+                                "} else if (member.from() == identity.node()) {",
+                                "} else if (member.from() == identity.node() || !members.isMember(member.from())) {")
+                        .foundBy("runtime.peer.HandshakeTest.a_non_member_is_admitted"),
                 runtime(
                                 "peer/Handshake",
                                 "PIN_BEATS_THE_LOG",
@@ -309,13 +308,13 @@ final class MemberMutants {
     static List<Mutant> changeRequests() {
         return List.of(
                 runtime(
-                                "membership/MemberChanges",
-                                "LEVEL_NOT_ASKED",
-                                "the membership changes although one member does not support membership changes",
-                                "if (concerned && !parts.network().supports(node, needed)) {",
-                                "if (false) {")
+                                "peer/Handshake",
+                                "OLD_LIBRARY_ADMITTED",
+                                "a member whose library is too old is admitted",
+                                "member.levels().peerProblem() instanceof String problem",
+                                "(Object) 0 instanceof String problem")
                         .foundBy(
-                                "testkit.VersionsTest.a_membership_change_waits_until_the_library_of_every_member_supports_it"),
+                                "runtime.peer.HandshakeTest.a_library_that_is_too_old_is_refused_with_advice_although_the_cluster_requires_nothing"),
                 runtime(
                                 "membership/MemberChanges",
                                 "RETRY_IS_SUPERSEDED",
