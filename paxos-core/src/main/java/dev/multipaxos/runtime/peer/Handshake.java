@@ -415,8 +415,8 @@ public final class Handshake {
     private @Nullable String memberProblem(int expectedPeer, Hello.Member member) {
         if (member.version() != Hello.PROTOCOL_VERSION) {
             return versionProblem(member.version());
-        } else if (member.levels().peerProblem() instanceof String problem) {
-            return "node " + member.from() + " " + problem;
+        } else if (member.levels().peerProblem() != null) {
+            return "node " + member.from() + " " + member.levels().peerProblem();
         } else if (member.group() != identity.group()) {
             return groupProblem(member.group());
         } else if (!member.bootstrapRecord().equals(identity.bootstrapRecord())

@@ -21,8 +21,6 @@ import dev.multipaxos.wire.peer.HelloCodec;
 import dev.multipaxos.wire.stored.PeerStorageRecord;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class HandshakeTest {
 
@@ -261,13 +259,14 @@ class HandshakeTest {
         assertThat(judge(0, identity(9, FOUNDING, 0xb2).hello(1, 0, 0, 0))).isEqualTo(Verdict.peer(9));
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {0, 6, 11})
-    void a_library_that_is_too_old_is_refused_with_advice_although_the_cluster_requires_nothing(int level) {
-        assertRefused(
-                handshake.judge(2, "10.0.0.7:5000", encodedHello(2, 0xb2, 1, new FeatureLevels(level, 0, 0, 0))),
-                "node 2 runs a library of feature level " + level,
-                "Stop all members, and start them with this version");
+    @Test
+    void a_library_that_is_too_old_is_refused_with_advice_although_the_cluster_requires_nothing() {
+        for (int level : List.of(0, 6, 11)) {
+            assertRefused(
+                    handshake.judge(2, "10.0.0.7:5000", encodedHello(2, 0xb2, 1, new FeatureLevels(level, 0, 0, 0))),
+                    "node 2 runs a library of feature level " + level,
+                    "Stop all members, and start them with this version");
+        }
         assertThat(handshake.hasAnnounced(2)).isFalse();
     }
 

@@ -311,8 +311,8 @@ final class MemberMutants {
                                 "peer/Handshake",
                                 "OLD_LIBRARY_ADMITTED",
                                 "a member whose library is too old is admitted",
-                                "member.levels().peerProblem() instanceof String problem",
-                                "(Object) 0 instanceof String problem")
+                                "member.levels().peerProblem() != null",
+                                "member.from() < 0")
                         .foundBy(
                                 "runtime.peer.HandshakeTest.a_library_that_is_too_old_is_refused_with_advice_although_the_cluster_requires_nothing"),
                 runtime(

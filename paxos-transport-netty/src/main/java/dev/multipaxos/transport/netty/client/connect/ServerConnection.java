@@ -153,8 +153,8 @@ public final class ServerConnection extends Connection {
             return "it uses protocol version " + member.version() + ", but this client uses version "
                     + Hello.PROTOCOL_VERSION + ": use a client of the server's version";
         }
-        if (member.levels().peerProblem() instanceof String problem) {
-            return "it " + problem;
+        if (member.levels().peerProblem() != null) {
+            return "it " + member.levels().peerProblem();
         }
         if (member.group() != settings.group()) {
             return "it serves group " + member.group() + ", but this client is configured for group "
