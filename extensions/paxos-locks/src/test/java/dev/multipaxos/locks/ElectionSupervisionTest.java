@@ -115,7 +115,7 @@ class ElectionSupervisionTest {
             CompletableFuture<Void> mayReturn = new CompletableFuture<>();
             LeaderElection election = locks.elect("compactor", lock -> {
                 while (lock.isHeld()) {
-                    Thread.yield();
+                    Thread.onSpinWait();
                 }
                 hasLeftLoop.complete(null);
                 mayReturn.join();
