@@ -240,7 +240,7 @@ class ReleaseExamplesTest {
                         problems.add(new Problem(file, at, "the type of " + tree + " is unknown"));
                     }
                 }
-                return super.scan(tree, unused);
+                return super.scan(tree, null);
             }
         }.scan(new TreePath(unit), null);
     }

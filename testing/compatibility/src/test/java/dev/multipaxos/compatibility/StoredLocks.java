@@ -20,7 +20,7 @@ final class StoredLocks implements AutoCloseable {
     }
 
     void hold(int number) {
-        tryAcquire("held" + number).orElseThrow();
+        Service.checkEqual("the acquisition", tryAcquire("held" + number).isPresent(), true);
     }
 
     /** Acquires and releases a lock, and checks that its token exceeds those of the locks that are held. */
