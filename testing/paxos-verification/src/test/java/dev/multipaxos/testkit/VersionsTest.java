@@ -330,12 +330,6 @@ class VersionsTest {
                 .hasMessageContaining("Limits.valueBytes as set at bootstrap, but the cluster has moved to 3145728");
     }
 
-    private long connectedTo(int id) {
-        return nodes.values().stream()
-                .filter(node -> node.status().peers().connected().contains(id))
-                .count();
-    }
-
     private static boolean isAccepted(PaxosNode<Bytes, Long> node, Bytes command) {
         try {
             return node.propose(command).join() == 0;

@@ -8,7 +8,6 @@ import java.nio.charset.Charset;
 import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import org.apache.commons.io.ByteOrderMark;
-import org.apache.commons.io.Charsets;
 import org.apache.commons.io.input.BOMInputStream;
 import org.jspecify.annotations.Nullable;
 
@@ -77,7 +76,7 @@ final class ScriptCharacters {
                     .setInputStream(in)
                     .setByteOrderMarks(ByteOrderMark.UTF_16LE, ByteOrderMark.UTF_16BE)
                     .get();
-            Charset charset = Charsets.toCharset(marked.getBOMCharsetName(), StandardCharsets.UTF_8);
+            Charset charset = marked.hasBOM() ? Charset.forName(marked.getBOMCharsetName()) : StandardCharsets.UTF_8;
             reader = new InputStreamReader(
                     marked,
                     charset.newDecoder()
