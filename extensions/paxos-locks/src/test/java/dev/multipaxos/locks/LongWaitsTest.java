@@ -159,8 +159,9 @@ class LongWaitsTest {
 
         watches.getFirst().close();
         watches.getFirst().ended().join();
-        open.apply(-1);
-        await(() -> delivered.contains(-1));
+        try (Watch _ = open.apply(-1)) {
+            await(() -> delivered.contains(-1));
+        }
     }
 
     @ParameterizedTest
