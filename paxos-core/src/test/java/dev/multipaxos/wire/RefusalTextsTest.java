@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Pins the texts that the versions in {@code testing/compatibility/src/test/earlier} send. */
+/** Pins the texts that the previous release sends. */
 class RefusalTextsTest {
     private static final String NOT_JOINED = "a:7001 has an empty directory and has not joined its cluster yet";
 
