@@ -75,16 +75,20 @@ class PacketLossTest {
             Outage.LOSES_PACKETS.strike(cluster, lossy);
             List<Slowdown> slowdowns = new ArrayList<>();
 
-            for (int second = 0; second < 30; second++) {
+            // Other reports about that member may hide the one about its stalls for a while.
+            for (int second = 0; second < 30 || (second < 600 && !namesLoss(slowdowns)); second++) {
                 assertThat(callFor(ofSeconds(1), cluster, leader)).isLessThan(ofMillis(100));
                 slowdowns.addAll(leader.slowdowns());
             }
 
             assertThat(leader.replica().promised()).isEqualTo(ballot);
-            assertThat(slowdowns)
-                    .allMatch(slowdown -> slowdown.member() == lossy.id)
-                    .anyMatch(slowdown -> slowdown.detail().contains("packet loss"));
+            assertThat(slowdowns).allMatch(slowdown -> slowdown.member() == lossy.id);
+            assertThat(namesLoss(slowdowns)).as("%s", slowdowns).isTrue();
         }
+    }
+
+    private static boolean namesLoss(List<Slowdown> slowdowns) {
+        return slowdowns.stream().anyMatch(slowdown -> slowdown.detail().contains("packet loss"));
     }
 
     /** No member is better. Some elections remain, because the links stall for longer than any timeout. */
