@@ -10,6 +10,10 @@ import org.jspecify.annotations.Nullable;
  * earlier versions match them too.
  */
 public final class RefusalTexts {
+    /** An operator's own reason for not using a member. */
+    public static final String TOO_OLD_FOR_OPERATOR =
+            "its library is too old for this operator. Use the paxos command of its version";
+
     /** The reason with which a member closes its clients' connections in an orderly stop. */
     public static final String SHUTTING_DOWN = "the member is shutting down";
 

@@ -38,7 +38,9 @@ final class Acquisition {
     private @Nullable Watch watch;
     private boolean hasWarned;
     // Why the caller does not have the lock yet; null if the reason is another holder.
-    private @Nullable String obstacle = "the cluster has not responded";
+    private @Nullable String obstacle =
+            "the cluster has not responded. It needs a majority. With data from before locks"
+                    + " existed, it also waits until every member has connected or is removed";
 
     Acquisition(
             LockChannel channel,

@@ -97,7 +97,7 @@ public final class BackupTask implements BackupWriter {
                     return barrier;
                 }
             }
-            if (barriers.stream().map(Barrier::failure).allMatch(RefusalTexts::isDenial)) {
+            if (barriers.stream().map(Barrier::failure).allMatch(this::isPermanent)) {
                 throw new PaxosException.Unavailable(barriers.stream()
                         .map(barrier -> barrier.member().reachedAt() + ": " + barrier.failure())
                         .collect(Collectors.joining("\n")));
@@ -114,6 +114,11 @@ public final class BackupTask implements BackupWriter {
                 + barriers.stream().map(BackupTask::line).collect(Collectors.joining()) + failedCopies()
                 + "\nRestore the quorum. If that is impossible, allow a stale backup (--allow-stale), which"
                 + " may lack acknowledged commands");
+    }
+
+    private boolean isPermanent(String failure) {
+        return RefusalTexts.isDenial(failure)
+                || (failure.contains(RefusalTexts.TOO_OLD_FOR_OPERATOR) && !options.allowsStale());
     }
 
     private static String line(Barrier barrier) {

@@ -152,8 +152,7 @@ public record AdminClient(
                         new AdminRequest(AdminRequest.builder(Task.STATUS).setReadIndex(true)))
                 .thenApply(response -> {
                     if (response.body().length() > 0) { // It has ignored the flag, and sent its status.
-                        throw new PaxosException.NotExecuted(member + " runs a library that is too old for this"
-                                + " operator. Use the paxos command of its version");
+                        throw new PaxosException.NotExecuted(RefusalTexts.TOO_OLD_FOR_OPERATOR);
                     }
                     return response.slot();
                 });
@@ -307,7 +306,8 @@ public record AdminClient(
         ErrorCode code = RefusalTexts.codeOfConnection(String.valueOf(failure.getMessage()));
         if (code == ErrorCode.NOT_A_NODE) {
             return ErrorCode.UNSUPPORTED.attachTo(new PaxosException.Unavailable(
-                    member + ": this host runs a library version that accepts no operator requests. Upgrade it first"));
+                    member + ": this host runs a library version that accepts no operator requests. Stop all hosts, and"
+                            + " start them with this version, which opens their data"));
         } else if (code == ErrorCode.NOT_A_HOST) {
             return new PaxosException.Unavailable(
                     member + ": this is a standalone node, which has no named groups. Only hosts have them");

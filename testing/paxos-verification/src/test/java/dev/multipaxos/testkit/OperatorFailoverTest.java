@@ -171,10 +171,11 @@ class OperatorFailoverTest {
     @Test
     void a_member_that_ignores_the_request_for_a_read_index_confirms_no_backup() {
         fault = (address, request) -> request.fields().getReadIndex() ? new AdminRequest(Task.STATUS, 0, 0) : request;
-        Operator impatient = operator.withTimeouts(Duration.ofSeconds(2), LONG);
 
-        assertThatThrownBy(() -> impatient.backUp(seed, root.resolve("backup"), FRESH))
-                .isInstanceOf(PaxosException.Unavailable.class);
+        assertThatThrownBy(() -> operator.backUp(seed, root.resolve("backup"), FRESH))
+                .isInstanceOf(PaxosException.Unavailable.class)
+                .hasMessageContaining("its library is too old")
+                .hasMessageNotContaining("quorum");
         assertThat(root).isEmptyDirectory();
     }
 

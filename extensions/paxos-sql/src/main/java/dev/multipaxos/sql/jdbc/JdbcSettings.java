@@ -217,7 +217,7 @@ public final class JdbcSettings {
         try {
             duration = Durations.parse(value);
         } catch (IllegalArgumentException e) {
-            throw malformed(name, Durations.FORMAT);
+            throw malformed(name, Durations.FORMAT + ", and below 292 years");
         }
         if (duration.toMillis() == 0) {
             throw malformed(name, "a duration of at least 1ms");
