@@ -236,13 +236,15 @@ class LostFileHealthTest {
                 });
                 // The other logs are not empty either, so the journal may ask one of those groups first.
                 String hung = firstWriter.join();
-                // The catalog may be counted too, so only a count of two proves that a group waits.
+                // The catalog may be counted too, so only a count of two proves that a group waits. A group whose state
+                // is being captured does not wait yet, and may come first for that moment.
                 await(() -> {
                     names.forEach(
                             name -> host.group(type, name).propose(command).join());
-                    return host.status().health().toString().matches("(?s).*[23] more in other groups.*");
+                    String health = host.status().health().toString();
+                    return health.matches("(?s).*[23] more in other groups.*")
+                            && health.contains("in group \"" + hung + "\"");
                 });
-                assertThat(host.status().health().toString()).contains("in group \"" + hung + "\"");
             } finally {
                 maySnapshot.complete(true);
             }
