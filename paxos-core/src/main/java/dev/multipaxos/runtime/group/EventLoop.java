@@ -270,7 +270,7 @@ public final class EventLoop {
      * @param stretch the factor by which this member's ticks are currently rarer than they should be
      */
     public void pass(long ticks, int stretch, long nowNanos) {
-        parts.flow().updateTimeouts(driver, stretch);
+        parts.flow().updateTimeouts(driver, stretch, leadership.responseNanosMax());
         tick(ticks);
         parts.bootstrapBarrier().sendRequests(nowNanos);
         leadership.publish();

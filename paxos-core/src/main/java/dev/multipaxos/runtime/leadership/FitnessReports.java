@@ -10,6 +10,7 @@ import dev.multipaxos.wire.peer.ControlMessage.Fitness.Purpose;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -48,6 +49,9 @@ public final class FitnessReports {
     private long periods;
     private int followerPeriods = 1; // The periods between two reports from one follower to another.
     private long periodNanos; // The start of the current period.
+    private long responseNanosMax = Long.MAX_VALUE; // As judged with the following measurements and leader.
+    private Fitness.Machine judgedPeriod = Fitness.Machine.UNKNOWN;
+    private int judgedLeader;
 
     public FitnessReports(
             Timing timing,
@@ -346,6 +350,51 @@ public final class FitnessReports {
             }
         }
         return near;
+    }
+
+    /**
+     * {@return the longest response time by which this member lengthens its election timeout} A member that could
+     * replace a lossy leader does not adapt to its stalls, because that leader's own transfer needs the same links.
+     */
+    @SuppressWarnings("ReferenceEquality") // Each period has its own measurements.
+    public long responseNanosMax() {
+        if (judgedPeriod != machine.own() || judgedLeader != replica.leader()) { // A host asks for thousands of groups.
+            judgedPeriod = machine.own();
+            judgedLeader = replica.leader();
+            responseNanosMax = judgeResponseNanosMax();
+        }
+        return responseNanosMax;
+    }
+
+    private long judgeResponseNanosMax() {
+        if (machine.own().stalledNanos().isEmpty() || replica.isLeader() || !rules.isReady(own())) {
+            return Long.MAX_VALUE;
+        }
+        long nanos = 0;
+        boolean ignoresStalls = false;
+        for (int member : replica.register().members().nodes()) {
+            if (member != self && isSeenToStall(member)) {
+                ignoresStalls |= replica.leader() == 0 || replica.leader() == member;
+            } else {
+                nanos = Math.max(nanos, network.links().timeoutNanos(member));
+            }
+        }
+        return ignoresStalls ? nanos : Long.MAX_VALUE;
+    }
+
+    /** Judges a member's links by their other ends, because its own report may be stuck on them. */
+    private boolean isSeenToStall(int member) {
+        int process = processOf(member);
+        long stalledNanos = quorumNanos(member, other -> stalledNanos(measuredBy(other), process));
+        boolean wasUnheard = replica.register().members().nodes().stream()
+                .anyMatch(other -> measuredBy(processOf(other)).unheard().contains(process));
+        return rules.stallsMore(stalledNanos, own().stalledNanos()) && wasUnheard;
+    }
+
+    private Fitness.Machine measuredBy(int process) {
+        return process == processOf(self)
+                ? machine.own()
+                : Objects.requireNonNullElse(machine.of(process), Fitness.Machine.UNKNOWN);
     }
 
     /** {@return whether one member is known to be clearly worse than another, apart from its distance} */

@@ -110,10 +110,16 @@ record FitnessRules(long periodNanos) {
         long nanos =
                 Math.min(one.stalledNanos(), reference.machine().stalledNanos().getOrDefault(one.process(), 0L));
         return one.stalledNanos() != DistanceTracker.UNKNOWN
-                && nanos >= STALLED_PERIODS_MIN * periodNanos
-                && nanos / SLOWER >= reference.stalledNanos()
+                && stallsMore(nanos, reference.stalledNanos())
                 && (reference.machine().unheard().contains(one.process())
                         || one.machine().unheard().contains(reference.process()));
+    }
+
+    /** {@return whether a time of stalls is known, and clearly exceeds another} */
+    boolean stallsMore(long nanos, long referenceNanos) {
+        return nanos != DistanceTracker.UNKNOWN
+                && nanos >= STALLED_PERIODS_MIN * periodNanos
+                && nanos / SLOWER >= referenceNanos;
     }
 
     boolean isSlower(Candidate one, Candidate reference) {

@@ -242,7 +242,7 @@ public final class LeaderFitness implements Deadlines.Task {
         return true;
     }
 
-    /** Stalls count as a hang, because they stop commands, and lengthen the election timeouts of the followers. */
+    /** Stalls count as a hang, because they stop commands. */
     private boolean leavesBecauseOfStalls(long nowNanos) {
         if (reports.machine().own().stalledNanos().isEmpty()) {
             return false;

@@ -224,4 +224,9 @@ public final class Leadership implements PendingProposals.Target {
             call.notForwarded(clock.nowNanos() - LONG_NANOS);
         }
     }
+
+    /** See {@link FitnessReports#responseNanosMax}. */
+    public long responseNanosMax() {
+        return parts.fitness().responseNanosMax();
+    }
 }

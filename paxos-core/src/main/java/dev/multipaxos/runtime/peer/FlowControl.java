@@ -226,11 +226,12 @@ public final class FlowControl implements Driver.Network {
      * its leader. Any other member may need the most distant one.
      *
      * @param stretch the factor by which the member's ticks are rarer than they should be
+     * @param nanosMax the longest response time to allow for
      */
-    public void updateTimeouts(Driver driver, int stretch) {
+    public void updateTimeouts(Driver driver, int stretch, long nanosMax) {
         Replica replica = driver.replica();
         boolean follows = replica.leader() != 0 && !replica.isLeader() && replica.knownUpTo() == replica.chosenUpTo();
-        long nanos = follows ? links.timeoutNanos(replica.leader()) : links.timeoutNanosMax();
+        long nanos = Math.min(nanosMax, follows ? links.timeoutNanos(replica.leader()) : links.timeoutNanosMax());
         // A burst fills a link's buffer faster than the estimate follows. That delays a heartbeat once, but the
         // response that keeps the leader from stepping down twice.
         nanos += replica.isLeader() ? Math.min(2 * nanos, electionNanos / 2) : 0;

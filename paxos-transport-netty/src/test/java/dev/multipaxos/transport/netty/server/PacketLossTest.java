@@ -14,6 +14,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -63,6 +64,27 @@ class PacketLossTest {
                 assertThat(caller.replica().leader()).as("seed %d", seed).isNotIn(0, leader.id);
             }
         }
+    }
+
+    /** About 6 of these runs take longer than five seconds, and about 30 if the followers adapt to the stalls. */
+    @Test
+    void the_followers_do_not_wait_for_the_transfer_of_a_leader_that_loses_packets() throws Exception {
+        int lateRuns = 0;
+        for (int seed = 0; seed < 200; seed++) {
+            try (MemoryCluster<?> cluster = start(false, 0, seed)) {
+                MemoryServer leader = cluster.leader();
+                MemoryServer caller = cluster.follower();
+                Outage.LOSES_PACKETS.strike(cluster, leader);
+                long endNanos = caller.nanoTime() + ofSeconds(5).toNanos();
+                while (caller.nanoTime() < endNanos
+                        && List.of(0, leader.id).contains(caller.replica().leader())) {
+                    CompletableFuture<?> unused = MemoryCaller.at(caller).propose("x");
+                    cluster.runFor(INTERVAL);
+                }
+                lateRuns += caller.nanoTime() < endNanos ? 0 : 1;
+            }
+        }
+        assertThat(lateRuns).isLessThanOrEqualTo(18);
     }
 
     @ParameterizedTest
