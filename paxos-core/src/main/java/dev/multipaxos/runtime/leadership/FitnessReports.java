@@ -248,6 +248,11 @@ public final class FitnessReports {
         return last != null && nowNanos - last.atNanos() < FRESH_WINDOWS * rules.windowNanos() ? last.report() : null;
     }
 
+    /** {@return whether this member's links to its steadiest quorum have recently stalled} */
+    boolean linksStall() {
+        return !machine.own().stalledNanos().isEmpty() && own().stalledNanos() > 0;
+    }
+
     Candidate own() {
         return candidate(self, mayLead && !replica.isRebuilding(), gauge.report(), machine.own());
     }
@@ -382,13 +387,25 @@ public final class FitnessReports {
         return ignoresStalls ? nanos : Long.MAX_VALUE;
     }
 
-    /** Judges a member's links by their other ends, because its own report may be stuck on them. */
+    /**
+     * Judges a member's links by their other ends, because its own report may be stuck on them. A report that does
+     * arrive must agree, which rules out a pause that has ended.
+     */
     private boolean isSeenToStall(int member) {
         int process = processOf(member);
+        Fitness.Machine fresh = machine.since(process, clock.nowNanos() - FOLLOWER_PERIODS_MAX * rules.periodNanos());
+        if (fresh != null && isSteady(member, fresh)) {
+            return false;
+        }
         long stalledNanos = quorumNanos(member, other -> stalledNanos(measuredBy(other), process));
         boolean wasUnheard = replica.register().members().nodes().stream()
                 .anyMatch(other -> measuredBy(processOf(other)).unheard().contains(process));
         return rules.stallsMore(stalledNanos, own().stalledNanos()) && wasUnheard;
+    }
+
+    private boolean isSteady(int member, Fitness.Machine measured) {
+        return measured.unheard().isEmpty()
+                && !rules.stallsMore(quorumNanos(member, other -> stalledNanos(measured, other)), 0);
     }
 
     private Fitness.Machine measuredBy(int process) {

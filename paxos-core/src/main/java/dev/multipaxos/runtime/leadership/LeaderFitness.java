@@ -64,6 +64,7 @@ public final class LeaderFitness implements Deadlines.Task {
     private long overtakenNanos; // For how long another member has been past the slot at which this member is stuck.
 
     private Ballot term = Ballot.ZERO; // The last ballot with which this member was seen to lead.
+    private Ballot stalledTerm = Ballot.ZERO; // The last term in which stalls have started a transfer.
     private long termNanos;
     private long inheritedUpTo; // The slots that were known to be chosen when that term began.
 
@@ -160,6 +161,8 @@ public final class LeaderFitness implements Deadlines.Task {
         }
         if (!reports.isHosted()) {
             reportTimer.at(reports.nextPeriodNanos());
+        } else if (replica.isLeader() && reports.linksStall()) {
+            timer.at(nowNanos + rules.periodNanos());
         } else if (replica.isLeader() && replica.chosenUpTo() != checkedUpTo) {
             timer.at(nowNanos + rules.windowNanos()); // A host rarely visits a group that makes progress.
         }
@@ -242,22 +245,30 @@ public final class LeaderFitness implements Deadlines.Task {
         return true;
     }
 
-    /** Stalls count as a hang, because they stop commands. */
+    /**
+     * Stalls count as a hang, because they stop commands. They also make transfers time out, so the attempts of one
+     * term count as one transfer.
+     */
     private boolean leavesBecauseOfStalls(long nowNanos) {
-        if (reports.machine().own().stalledNanos().isEmpty()) {
+        if (!reports.linksStall()) {
             return false;
         }
         Candidate own = reports.own();
         List<Candidate> better = successors(nowNanos).stream()
                 .filter(other -> rules.isReady(other) && !rules.isSlower(other, own) && rules.stallsMore(own, other))
                 .toList();
-        if (better.isEmpty() || !transfers.allowsForHang(own.stalledNanos(), rules.windowNanos(), nowNanos)) {
+        if (better.isEmpty()) {
             return false;
         }
-        transfer(
-                SlowdownText.worse(reports, Cause.LINK_SLOW, own, better.getFirst()),
-                better.stream().map(Candidate::member).toList(),
-                nowNanos);
+        List<Integer> members = better.stream().map(Candidate::member).toList();
+        if (stalledTerm.equals(replica.ballot())) {
+            leadership.leadershipTransfers().transferToOneOf(members);
+        } else if (transfers.allowsForHang(own.stalledNanos(), rules.windowNanos(), nowNanos)) {
+            stalledTerm = replica.ballot();
+            transfer(SlowdownText.worse(reports, Cause.LINK_SLOW, own, better.getFirst()), members, nowNanos);
+        } else {
+            return false;
+        }
         return true;
     }
 

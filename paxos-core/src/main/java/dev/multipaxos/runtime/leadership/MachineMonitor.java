@@ -18,9 +18,11 @@ import org.jspecify.annotations.Nullable;
  * event loop.
  */
 final class MachineMonitor {
+    private record Report(Fitness.Machine machine, long receivedNanos) {}
+
     private final FitnessRules rules;
     private final Map<Integer, DistanceTracker> links = new TreeMap<>();
-    private final Map<Integer, Fitness.Machine> peers = new TreeMap<>();
+    private final Map<Integer, Report> peers = new TreeMap<>();
     private final LongAdder applyNanos = new LongAdder();
     private final LinkDrain drain;
     private LongSupplier writingNanos;
@@ -112,7 +114,7 @@ final class MachineMonitor {
 
     void onReport(int peer, Fitness report, long probeNanos, long nowNanos) {
         link(peer, nowNanos).onEcho(report.echo(), probeNanos, nowNanos);
-        peers.put(peer, report.machine());
+        peers.put(peer, new Report(report.machine(), nowNanos));
         drain.onReport(peer, report.purpose(), nowNanos);
     }
 
@@ -122,7 +124,14 @@ final class MachineMonitor {
 
     /** {@return a peer's measurements; null if it has sent none, or no longer confirms this process's reports} */
     Fitness.@Nullable Machine of(int peer) {
-        return own.distanceNanos().containsKey(peer) ? peers.get(peer) : null;
+        Report last = peers.get(peer);
+        return last != null && own.distanceNanos().containsKey(peer) ? last.machine() : null;
+    }
+
+    /** {@return a peer's measurements if they have arrived after the given time, otherwise null} */
+    Fitness.@Nullable Machine since(int peer, long nanos) {
+        Report last = peers.get(peer);
+        return last != null && last.receivedNanos() - nanos > 0 ? last.machine() : null;
     }
 
     LinkDrain drain() {

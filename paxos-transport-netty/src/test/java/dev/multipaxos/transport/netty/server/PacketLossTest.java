@@ -87,6 +87,37 @@ class PacketLossTest {
         assertThat(lateRuns).isLessThanOrEqualTo(18);
     }
 
+    /**
+     * An attempt lasts two seconds at most, and the pauses between other transfers allow only two attempts in six
+     * seconds. About one run in 150 needs a third, so the test searches for one.
+     */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_transfer_that_the_loss_has_defeated_is_repeated_without_a_pause(boolean hasHosts) throws Exception {
+        int seed = 0;
+        while (timeInTransfers(hasHosts, seed).compareTo(ofMillis(4_200)) < 0) {
+            assertThat(++seed).as("the runs without a third attempt").isLessThan(2_000);
+        }
+    }
+
+    /** {@return how long the leader has tried to transfer, in the six seconds from its first attempt} */
+    private static Duration timeInTransfers(boolean hasHosts, int seed) throws Exception {
+        try (MemoryCluster<?> cluster = start(hasHosts, 0, seed)) {
+            MemoryServer leader = cluster.leader();
+            MemoryServer caller = cluster.follower();
+            leader.inboundLoss = 0.5; // Its heartbeats arrive, so no election ends the attempts.
+            Duration trying = Duration.ZERO;
+            Duration left = ofSeconds(6);
+            while (leader.replica().isLeader() && left.isPositive()) {
+                CompletableFuture<?> unused = MemoryCaller.at(caller).propose("x");
+                cluster.runFor(INTERVAL);
+                trying = leader.replica().isHandingOver() ? trying.plus(INTERVAL) : trying;
+                left = trying.isZero() ? left : left.minus(INTERVAL);
+            }
+            return trying;
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void the_same_loss_at_a_follower_costs_nothing_and_health_names_that_member(boolean hasHosts) throws Exception {
@@ -166,16 +197,45 @@ class PacketLossTest {
             cluster.bytesPerSecond = 250_000;
 
             for (int burst = 0; burst < 10; burst++) {
-                MemoryCaller caller = MemoryCaller.at(burst % 2 == 0 ? leader : cluster.follower());
-                CompletableFuture<?> calls =
-                        CompletableFuture.allOf(Stream.generate(() -> caller.propose("x".repeat(commandBytes)))
-                                .limit(400_000 / commandBytes)
-                                .toArray(CompletableFuture<?>[]::new));
-                cluster.await("a burst", MemoryCaller.DEADLINE, calls::isDone);
+                sendBurst(cluster, burst % 2 == 0 ? leader : cluster.follower(), commandBytes);
                 cluster.runFor(ofMillis(pauseMillis));
             }
 
             assertThat(leader.replica().promised()).isEqualTo(ballot);
         }
+    }
+
+    /** To the followers, the pause looks like packet loss until the leader's next report. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 700})
+    void full_links_cause_no_election_after_a_pause_of_the_leader(int idleMillis) throws Exception {
+        try (MemoryCluster<?> cluster = start(false, 0, 1)) {
+            MemoryServer leader = cluster.leader();
+            Ballot ballot = leader.replica().promised();
+            cluster.bytesPerSecond = 250_000;
+            sendBurst(cluster, leader, 4_000);
+            sendBurst(cluster, leader, 4_000);
+
+            leader.isPaused = true;
+            cluster.runFor(ofSeconds(1));
+            leader.isPaused = false;
+            cluster.runFor(ofMillis(100));
+            for (int burst = 0; burst < 4; burst++) {
+                sendBurst(cluster, leader, 4_000);
+                cluster.runFor(ofMillis(idleMillis));
+            }
+
+            assertThat(cluster.members)
+                    .allMatch(member -> member.replica().promised().equals(ballot));
+        }
+    }
+
+    private static void sendBurst(MemoryCluster<?> cluster, MemoryServer member, int commandBytes) throws Exception {
+        MemoryCaller caller = MemoryCaller.at(member);
+        CompletableFuture<?> calls =
+                CompletableFuture.allOf(Stream.generate(() -> caller.propose("x".repeat(commandBytes)))
+                        .limit(400_000 / commandBytes)
+                        .toArray(CompletableFuture<?>[]::new));
+        cluster.await("a burst", MemoryCaller.DEADLINE, calls::isDone);
     }
 }
