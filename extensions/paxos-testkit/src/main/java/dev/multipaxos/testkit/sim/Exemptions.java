@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit.sim;
 
+import dev.multipaxos.NodeHealth;
 import dev.multipaxos.NodeHealth.Reason;
 import dev.multipaxos.PaxosException;
 
@@ -34,8 +35,14 @@ final class Exemptions {
     static boolean mayLackLeader(FrozenCluster cluster, int member) {
         SimulatedNetwork network = cluster.simulation().network();
         return cluster.running().stream()
-                .anyMatch(other -> !network.connects(member, other)
-                        && cluster.health(other).isReady());
+                .anyMatch(other -> !network.connects(member, other) && canCommit(cluster.health(other)));
+    }
+
+    /** A host whose own groups have all stopped is not ready, but can still lead the catalog. */
+    private static boolean canCommit(NodeHealth health) {
+        return health.problems().stream()
+                .map(NodeHealth.Problem::reason)
+                .noneMatch(reason -> reason.keepsFromWork() && reason != Reason.NO_GROUP_SERVES);
     }
 
     /**
