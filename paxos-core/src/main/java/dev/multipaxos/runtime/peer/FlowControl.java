@@ -223,7 +223,7 @@ public final class FlowControl implements Driver.Network {
 
     /**
      * Tells the protocol how long a response takes, if that has changed. A follower that is up to date depends only on
-     * its leader. Any other member may need the most distant one.
+     * its leader. Any other member may need the most distant one that responds.
      *
      * @param stretch the factor by which the member's ticks are rarer than they should be
      * @param nanosMax the longest response time to allow for
@@ -231,7 +231,8 @@ public final class FlowControl implements Driver.Network {
     public void updateTimeouts(Driver driver, int stretch, long nanosMax) {
         Replica replica = driver.replica();
         boolean follows = replica.leader() != 0 && !replica.isLeader() && replica.knownUpTo() == replica.chosenUpTo();
-        long nanos = Math.min(nanosMax, follows ? links.timeoutNanos(replica.leader()) : links.timeoutNanosMax());
+        long nanos =
+                Math.min(nanosMax, follows ? links.timeoutNanos(replica.leader()) : links.respondingTimeoutNanosMax());
         // A burst fills a link's buffer faster than the estimate follows. That delays a heartbeat once, but the
         // response that keeps the leader from stepping down twice.
         nanos += replica.isLeader() ? Math.min(2 * nanos, electionNanos / 2) : 0;

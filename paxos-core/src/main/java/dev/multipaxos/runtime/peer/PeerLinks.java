@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
+import java.util.function.Predicate;
 
 /**
  * Measures the links to the other processes, and tells a delayed frame from a lost one ({@code
@@ -80,9 +81,18 @@ public final class PeerLinks {
 
     /** {@return the longest {@link #timeoutNanos} of all connected processes} Any thread may call this. */
     public long timeoutNanosMax() {
+        return timeoutNanosMax(LinkState::isConnected);
+    }
+
+    /** Like {@link #timeoutNanosMax()}, but without the silent processes, whose last estimates never change. */
+    long respondingTimeoutNanosMax() {
+        return timeoutNanosMax(LinkState::isReachable);
+    }
+
+    private long timeoutNanosMax(Predicate<LinkState> counts) {
         long max = 0;
         for (LinkState link : links.values()) {
-            max = Math.max(max, link.isConnected() ? link.roundTrip().timeoutNanos() : 0);
+            max = Math.max(max, counts.test(link) ? link.roundTrip().timeoutNanos() : 0);
         }
         return max;
     }

@@ -2,10 +2,14 @@ package dev.multipaxos.runtime.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.Timing;
 import dev.multipaxos.core.Parameters;
+import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.loop.TurnClock;
 import dev.multipaxos.wire.peer.ControlMessage.Probe;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /** Tests which evidence lets a frame be sent again. Times are in milliseconds. */
@@ -48,6 +52,32 @@ class PeerLinksTest {
 
         assertThat(isResentWithin(60_000, 1, false, false, 0)).isFalse();
         assertThat(isResentWithin(ELECTION, 1, true, false, 0)).isTrue();
+    }
+
+    @Test
+    void a_silent_peer_lengthens_no_wait_for_the_others_until_it_responds_again() {
+        PeerLinks links = new PeerLinks(Timing.defaults(), new TurnClock(TimeSource.SYSTEM));
+        LinkState distant = links.link(2);
+        long second = 1_000_000_000;
+        long start = links.nowNanos();
+        distant.onConnected(probe -> {}, start);
+        respond(distant, start + second, second / 10);
+        long timeoutNanos = links.respondingTimeoutNanosMax();
+        assertThat(timeoutNanos).isGreaterThanOrEqualTo(second / 10);
+
+        for (int seconds = 2; seconds <= 6; seconds++) {
+            assertThat(distant.nextProbe(1, start + seconds * second)).isNotNull();
+        }
+        assertThat(links.respondingTimeoutNanosMax()).isZero();
+        assertThat(links.timeoutNanosMax()).isEqualTo(timeoutNanos);
+
+        respond(distant, start + 7 * second, second / 10);
+        assertThat(links.respondingTimeoutNanosMax()).isGreaterThanOrEqualTo(second / 10);
+    }
+
+    private static void respond(LinkState to, long sentNanos, long roundTripNanos) {
+        Probe probe = Objects.requireNonNull(to.nextProbe(1, sentNanos));
+        to.onResponse(new Probe(probe.sentNanos(), probe.isLong(), true, 0), sentNanos + roundTripNanos);
     }
 
     @Test
