@@ -55,6 +55,7 @@ final class CommandQueue {
     private final Deque<QueuedCommands> plain = new ArrayDeque<>(0); // empty during a backlog
     private final Map<Key, Share> shares = new HashMap<>();
     private final PriorityQueue<Share> turns = new PriorityQueue<>(1);
+    private @Nullable Command keepAlive; // the latest local keep-alive, while it waits here
     private boolean hasBacklog;
     private long servedNanos; // the service that a session has had if it was always waiting
     private long searchedNanos; // when the backlog was last searched for late commands
@@ -74,8 +75,18 @@ final class CommandQueue {
         this.delayed = delayed;
     }
 
-    /** Adds commands. Unless they are urgent, they can be taken only after the next {@link #review}. */
+    /**
+     * Adds commands. Unless they are urgent, they can be taken only after the next {@link #review}. A local keep-alive
+     * is left out if an equal one waits: no budget counts them, so they would pile up while nothing can be proposed.
+     */
     void add(QueuedCommands entry) {
+        Command local = entry.command();
+        if (local != null && local.kind() == Command.Kind.KEEP_ALIVE) {
+            if (local.equals(keepAlive)) {
+                return;
+            }
+            keepAlive = local;
+        }
         (entry.isPriority() || entry.isSkip() ? urgent : arrivals).add(entry);
         bytes += entry.bytes();
         calls += entry.count();
@@ -219,6 +230,9 @@ final class CommandQueue {
     }
 
     private QueuedCommands uncount(QueuedCommands entry) {
+        if (keepAlive != null && keepAlive.equals(entry.command())) {
+            keepAlive = null;
+        }
         bytes -= entry.bytes();
         calls -= entry.count();
         return entry;

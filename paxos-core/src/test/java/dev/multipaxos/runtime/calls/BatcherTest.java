@@ -102,6 +102,26 @@ class BatcherTest {
     }
 
     @Test
+    void equal_keep_alives_do_not_pile_up_while_the_leader_cannot_propose() throws Exception {
+        for (int i = 0; i < 1_000; i++) {
+            batcher.add(keepAlive(1), null);
+        }
+        batcher.add(keepAlive(2), null); // acknowledges more
+        turn();
+        disk.settle();
+        batcher.add(keepAlive(2), null); // The equal one has left the queue.
+        batcher.clear();
+        batcher.add(keepAlive(2), null);
+        turn();
+        disk.settle();
+        assertThat(executedCounts()).containsExactly(2, 1);
+    }
+
+    private static Command keepAlive(long acknowledgedBelow) {
+        return new Command(Command.Kind.KEEP_ALIVE, 5, 0, acknowledgedBelow, Bytes.EMPTY);
+    }
+
+    @Test
     void a_full_batch_is_proposed_immediately_and_no_batch_exceeds_the_limit() {
         for (int i = 0; i < 99; i++) {
             batcher.add(command(500), null);
