@@ -55,7 +55,7 @@ public final class IsolationDetector implements Deadlines.Task {
         if (leadership.isLeading() || network.connected().isEmpty()) {
             lastReceivedNanos = clock.nowNanos();
         } else if (clock.nowNanos() - lastReceivedNanos
-                >= timeoutNanos + ELECTIONS * network.links().timeoutNanosMax()) {
+                >= timeoutNanos + ELECTIONS * network.links().timeoutNanosMaxWithSilent()) {
             lastReceivedNanos = clock.nowNanos();
             network.reconnect();
         }

@@ -231,8 +231,7 @@ public final class FlowControl implements Driver.Network {
     public void updateTimeouts(Driver driver, int stretch, long nanosMax) {
         Replica replica = driver.replica();
         boolean follows = replica.leader() != 0 && !replica.isLeader() && replica.knownUpTo() == replica.chosenUpTo();
-        long nanos =
-                Math.min(nanosMax, follows ? links.timeoutNanos(replica.leader()) : links.respondingTimeoutNanosMax());
+        long nanos = Math.min(nanosMax, follows ? links.timeoutNanos(replica.leader()) : links.timeoutNanosMax());
         // A burst fills a link's buffer faster than the estimate follows. That delays a heartbeat once, but the
         // response that keeps the leader from stepping down twice.
         nanos += replica.isLeader() ? Math.min(2 * nanos, electionNanos / 2) : 0;

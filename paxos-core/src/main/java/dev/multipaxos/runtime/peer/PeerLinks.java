@@ -79,14 +79,17 @@ public final class PeerLinks {
         return link == null || !link.isConnected() ? 0 : link.roundTrip().timeoutNanos();
     }
 
-    /** {@return the longest {@link #timeoutNanos} of all connected processes} Any thread may call this. */
+    /**
+     * {@return the longest {@link #timeoutNanos} of all reachable processes} A silent one does not count, because its
+     * last estimate never changes. Any thread may call this.
+     */
     public long timeoutNanosMax() {
-        return timeoutNanosMax(LinkState::isConnected);
+        return timeoutNanosMax(LinkState::isReachable);
     }
 
-    /** Like {@link #timeoutNanosMax()}, but without the silent processes, whose last estimates never change. */
-    long respondingTimeoutNanosMax() {
-        return timeoutNanosMax(LinkState::isReachable);
+    /** Like {@link #timeoutNanosMax()}, for a wait that is about the silent processes themselves. */
+    public long timeoutNanosMaxWithSilent() {
+        return timeoutNanosMax(LinkState::isConnected);
     }
 
     private long timeoutNanosMax(Predicate<LinkState> counts) {

@@ -62,17 +62,17 @@ class PeerLinksTest {
         long start = links.nowNanos();
         distant.onConnected(probe -> {}, start);
         respond(distant, start + second, second / 10);
-        long timeoutNanos = links.respondingTimeoutNanosMax();
+        long timeoutNanos = links.timeoutNanosMax();
         assertThat(timeoutNanos).isGreaterThanOrEqualTo(second / 10);
 
         for (int seconds = 2; seconds <= 6; seconds++) {
             assertThat(distant.nextProbe(1, start + seconds * second)).isNotNull();
         }
-        assertThat(links.respondingTimeoutNanosMax()).isZero();
-        assertThat(links.timeoutNanosMax()).isEqualTo(timeoutNanos);
+        assertThat(links.timeoutNanosMax()).isZero();
+        assertThat(links.timeoutNanosMaxWithSilent()).isEqualTo(timeoutNanos);
 
         respond(distant, start + 7 * second, second / 10);
-        assertThat(links.respondingTimeoutNanosMax()).isGreaterThanOrEqualTo(second / 10);
+        assertThat(links.timeoutNanosMax()).isGreaterThanOrEqualTo(second / 10);
     }
 
     private static void respond(LinkState to, long sentNanos, long roundTripNanos) {

@@ -148,7 +148,7 @@ final class HostRecovery {
     private long measuredResponseNanos() {
         return world.up().stream()
                 .map(host -> host.runtime().catalogNode().assembly().network().links())
-                .mapToLong(links -> links.timeoutNanosMax())
+                .mapToLong(links -> links.timeoutNanosMaxWithSilent())
                 .max()
                 .orElse(0);
     }
