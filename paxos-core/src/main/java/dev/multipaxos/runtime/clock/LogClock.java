@@ -18,8 +18,7 @@ import org.jspecify.annotations.Nullable;
  * does not expire them. If the wall clock is behind, this clock runs more slowly. Owned by the event loop.
  */
 public final class LogClock {
-    // Logging configurations may use this name, so it does not follow the package of the class.
-    private static final OneLineLog LOG = NodeLog.of("dev.multipaxos.runtime.loop.LogClock");
+    private static final OneLineLog LOG = NodeLog.of(LogClock.class);
 
     /** A wall clock that is ahead by at most this much is followed immediately. */
     public static final long NEAR_MILLIS = 5_000;

@@ -21,7 +21,7 @@ class ClockWarningTest {
 
     private static final long HOUR = 3_600_000;
 
-    private final Logger backend = (Logger) LoggerFactory.getLogger("dev.multipaxos.runtime.loop.LogClock");
+    private final Logger backend = (Logger) LoggerFactory.getLogger(LogClock.class);
     private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
     private final List<Long> stamps = new ArrayList<>(List.of(0L)); // by slot
     private long now = 1_700_000_000_000L;

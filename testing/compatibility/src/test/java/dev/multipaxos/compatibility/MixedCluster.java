@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.multipaxos.fixtures.ChildProcess;
 import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.fixtures.Ports;
+import dev.multipaxos.runtime.membership.FeatureLevelMonitor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -153,6 +154,8 @@ final class MixedCluster {
                         // A killed process leaves the native libraries of SQLite and RocksDB in this directory.
                         "-Djava.io.tmpdir=" + log.getParent(),
                         // The level with which a cluster is founded is no upgrade, so it is logged only as a detail.
+                        "-Dorg.slf4j.simpleLogger.log." + FeatureLevelMonitor.class.getName() + "=debug",
+                        // The same logger in the previous release.
                         "-Dorg.slf4j.simpleLogger.log.dev.multipaxos.runtime.membership.FeatureLevelMonitor=debug",
                         "-Dorg.slf4j.simpleLogger.showDateTime=true",
                         "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS")

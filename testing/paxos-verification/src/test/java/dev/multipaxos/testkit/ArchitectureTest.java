@@ -4,6 +4,7 @@ import static com.tngtech.archunit.base.DescribedPredicate.alwaysTrue;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static dev.multipaxos.testkit.ProjectFiles.ROOT;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -37,8 +38,6 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("slow")
 class ArchitectureTest {
-
-    private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
 
     private static final String API = "dev.multipaxos";
     private static final String BYTES = "dev.multipaxos.bytes";
@@ -135,12 +134,12 @@ class ArchitectureTest {
         List<Path> compiled = Stream.of(
                         "paxos-core", "paxos-storage", "paxos-transport-netty", "extensions/paxos-testkit")
                 .map(module -> ROOT.resolve(module).resolve("target").resolve("classes"))
-                .filter(Files::isDirectory)
                 .toList();
+        assertThat(compiled)
+                .as("the compiled classes; build from the root")
+                .allSatisfy(classes ->
+                        assertThat(classes.resolve("module-info.class")).isRegularFile());
         library = new ClassFileImporter().importPaths(compiled);
-        assertThat(library.contain("dev.multipaxos.core.Replica"))
-                .as("compiled classes are found under %s; build from the root", ROOT)
-                .isTrue();
     }
 
     @Test

@@ -1,13 +1,11 @@
 package dev.multipaxos.testkit;
 
+import static dev.multipaxos.testkit.ProjectFiles.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -16,14 +14,13 @@ import org.junit.jupiter.api.Test;
 /** Checks the width of comments, which the formatter leaves unchanged. */
 class CommentWidthTest {
 
-    private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
     private static final int COLUMNS_MAX = 120;
     private static final Pattern STRING = Pattern.compile("\"(?:\\\\.|[^\"\\\\])*+\"");
     private static final Pattern COMMENT = Pattern.compile("^\\s*\\*|/\\*|(^|\\s)//");
 
     @Test
     void no_comment_is_wider_than_120_columns() throws IOException {
-        List<Path> sources = sources();
+        List<Path> sources = ProjectFiles.endingWith(".java", ".proto");
         List<String> wide = new ArrayList<>();
         for (Path source : sources) {
             List<String> lines = Files.readAllLines(source);
@@ -50,27 +47,5 @@ class CommentWidthTest {
     private static boolean isWideComment(String line) {
         return line.length() > COLUMNS_MAX
                 && COMMENT.matcher(STRING.matcher(line).replaceAll("")).find();
-    }
-
-    private static List<Path> sources() throws IOException {
-        List<Path> sources = new ArrayList<>();
-        Files.walkFileTree(ROOT, new SimpleFileVisitor<>() {
-            @Override
-            public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
-                String name = ROOT.relativize(directory).getFileName().toString();
-                return name.equals("target") || name.startsWith(".")
-                        ? FileVisitResult.SKIP_SUBTREE
-                        : FileVisitResult.CONTINUE;
-            }
-
-            @Override
-            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-                if (file.toString().endsWith(".java") || file.toString().endsWith(".proto")) {
-                    sources.add(file);
-                }
-                return FileVisitResult.CONTINUE;
-            }
-        });
-        return sources;
     }
 }

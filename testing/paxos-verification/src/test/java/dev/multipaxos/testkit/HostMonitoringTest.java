@@ -15,6 +15,7 @@ import dev.multipaxos.StopSafety;
 import dev.multipaxos.Timing;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Warnings;
+import dev.multipaxos.runtime.host.HostedGroup;
 import dev.multipaxos.spi.DiskSpace;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,7 +40,7 @@ class HostMonitoringTest {
     private final Warnings library = new Warnings("dev.multipaxos.runtime", Level.WARN);
 
     /** Enables a logger that the other tests turn off. */
-    private final Warnings groups = new Warnings("dev.multipaxos.runtime.host.HostedGroup", Level.WARN);
+    private final Warnings groups = new Warnings(HostedGroup.class.getName(), Level.WARN);
 
     @AfterEach
     void leave() {

@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit;
 
+import static dev.multipaxos.testkit.ProjectFiles.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -12,8 +13,6 @@ import org.junit.jupiter.api.Test;
 
 /** Checks the POMs that applications download. */
 class PublishedPomsTest {
-
-    private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
 
     /**
      * An application that imports the BOM inherits every dependency version that the BOM lists, so the BOM must not

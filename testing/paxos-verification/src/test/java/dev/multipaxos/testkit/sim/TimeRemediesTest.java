@@ -9,6 +9,7 @@ import ch.qos.logback.classic.Level;
 import dev.multipaxos.Timing;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.fixtures.Warnings;
+import dev.multipaxos.runtime.clock.LogClock;
 import dev.multipaxos.testkit.sim.AutomaticCluster.Kind;
 import java.time.Duration;
 import java.util.List;
@@ -28,7 +29,7 @@ class TimeRemediesTest {
         AutomaticCluster cluster = new AutomaticCluster(kind, 1, Duration.ZERO, 1);
         List<AutomaticProcess> all = grow(cluster);
         for (boolean restarts : List.of(false, true)) {
-            try (Warnings warnings = new Warnings("dev.multipaxos.runtime.loop.LogClock", Level.WARN)) {
+            try (Warnings warnings = new Warnings(LogClock.class.getName(), Level.WARN)) {
                 cluster.network.wallClockOffset = Duration.ofDays(-30);
                 if (restarts) {
                     restartAll(cluster, all);
