@@ -33,7 +33,8 @@
   <!-- Modules that are ready start in this order. The slow ones come early, so that all threads stay busy to the end. -->
   <modules>
     <module>extensions/paxos-bom</module>
-    <module>paxos-core</module>
+    <module>paxos-core/protocol</module>
+    <module>paxos-core/node</module>
     <module>paxos-storage</module>
     <module>paxos-transport-netty</module>
     <module>extensions/paxos-testkit</module>
@@ -140,6 +141,11 @@
 
   <dependencyManagement>
     <dependencies>
+      <dependency>
+        <groupId>dev.multipaxos</groupId>
+        <artifactId>paxos-protocol</artifactId>
+        <version>${project.version}</version>
+      </dependency>
       <dependency>
         <groupId>dev.multipaxos</groupId>
         <artifactId>paxos-core</artifactId>
@@ -581,7 +587,7 @@
           <detectJavaApiLink>false</detectJavaApiLink>
           <quiet>true</quiet>
           <bottom>Licensed under the Apache License, Version 2.0.</bottom>
-          <excludePackageNames>dev.multipaxos.crypto:dev.multipaxos.util:dev.multipaxos.operator.*:dev.multipaxos.requestids:dev.multipaxos.sender:dev.multipaxos.service:dev.multipaxos.sql.*:dev.multipaxos.wire:dev.multipaxos.wire.*:dev.multipaxos.work:dev.multipaxos.runtime:dev.multipaxos.runtime.*:dev.multipaxos.ranges.*:dev.multipaxos.storage.*:dev.multipaxos.transport.netty.*</excludePackageNames>
+          <excludePackageNames>dev.multipaxos.crypto:dev.multipaxos.driver:dev.multipaxos.util:dev.multipaxos.operator.*:dev.multipaxos.requestids:dev.multipaxos.sender:dev.multipaxos.service:dev.multipaxos.sql.*:dev.multipaxos.wire:dev.multipaxos.wire.*:dev.multipaxos.work:dev.multipaxos.runtime:dev.multipaxos.runtime.*:dev.multipaxos.ranges.*:dev.multipaxos.storage.*:dev.multipaxos.transport.netty.*</excludePackageNames>
         </configuration>
         <executions>
           <execution>

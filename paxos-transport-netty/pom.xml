@@ -15,14 +15,14 @@
 
   <properties>
     <test.reads>--add-reads dev.multipaxos.transport.netty=ch.qos.logback.classic,ch.qos.logback.core
-      --add-exports dev.multipaxos/dev.multipaxos.runtime.config=dev.multipaxos.transport.netty
-      --add-exports dev.multipaxos/dev.multipaxos.runtime.execution=dev.multipaxos.transport.netty
+      --add-exports dev.multipaxos/dev.multipaxos.runtime.base.config=dev.multipaxos.transport.netty
+      --add-exports dev.multipaxos/dev.multipaxos.runtime.state.execution=dev.multipaxos.transport.netty
       --add-exports dev.multipaxos/dev.multipaxos.runtime.group=dev.multipaxos.transport.netty
       --add-exports dev.multipaxos/dev.multipaxos.runtime.host=dev.multipaxos.transport.netty
       --add-exports dev.multipaxos/dev.multipaxos.runtime.host.catalog=dev.multipaxos.transport.netty
       --add-exports dev.multipaxos/dev.multipaxos.runtime.host.journal=dev.multipaxos.transport.netty
       --add-exports dev.multipaxos/dev.multipaxos.runtime.host.workers=dev.multipaxos.transport.netty
-      --add-exports dev.multipaxos/dev.multipaxos.runtime.loop=dev.multipaxos.transport.netty
+      --add-exports dev.multipaxos/dev.multipaxos.runtime.base.loop=dev.multipaxos.transport.netty
       --add-exports dev.multipaxos/dev.multipaxos.runtime.node=dev.multipaxos.transport.netty</test.reads>
     <!-- The JDK's cryptography is slow without the optimizing compiler. The thresholds limit that compiler to the hottest code. -->
     <test.jvm>${test.optimized} -XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=10000 -XX:Tier4CompileThreshold=100000</test.jvm>

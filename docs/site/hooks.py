@@ -123,6 +123,7 @@ def link_citations(file: Path, site: Path) -> None:
 def check_packages() -> None:
     """Checks that the Javadoc has exactly the packages that the modules export to everyone."""
     descriptors = [*ROOT.glob("paxos-*/src/main/java/module-info.java")]
+    descriptors += ROOT.glob("paxos-core/*/src/main/java/module-info.java")
     descriptors += ROOT.glob("extensions/*/src/main/java/module-info.java")
     exported = {name for file in descriptors for name in re.findall(r"exports ([\w.]+);", read(file))}
     documented = {line for line in read(JAVADOC / "element-list").split() if not line.startswith("module:")}

@@ -33,6 +33,11 @@
     <dependencies>
       <dependency>
         <groupId>dev.multipaxos</groupId>
+        <artifactId>paxos-protocol</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.multipaxos</groupId>
         <artifactId>paxos-core</artifactId>
         <version>${project.version}</version>
       </dependency>

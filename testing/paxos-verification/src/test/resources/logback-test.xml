@@ -10,7 +10,7 @@
   <!-- frames that come before their sender is known are dropped, which the simulator brings about all the time -->
   <logger name="dev.multipaxos.runtime.group.PeerMessageDispatcher" level="ERROR"/>
   <!-- and its disks fail and its clocks jump on purpose -->
-  <logger name="dev.multipaxos.runtime.clock.LogClock" level="OFF"/>
+  <logger name="dev.multipaxos.runtime.state.clock.LogClock" level="OFF"/>
   <logger name="dev.multipaxos.storage.directory.SegmentPreallocator" level="OFF"/>
   <!-- calls of the ranges' upkeep are lost on purpose -->
   <logger name="dev.multipaxos.ranges.upkeep.RetriedTask" level="OFF"/>

@@ -5,6 +5,7 @@ import static dev.multipaxos.storage.Fixture.NODE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.StorageException.Code;
 import dev.multipaxos.storage.Fixture.Stored;
@@ -197,9 +198,10 @@ class RealDiskTest {
     void another_copy_of_the_library_in_this_process_neither_gets_the_lock_nor_drops_it() throws Exception {
         URL classes = FileSystemDisk.class.getProtectionDomain().getCodeSource().getLocation();
         URL core = DirectoryLock.class.getProtectionDomain().getCodeSource().getLocation();
+        URL protocol = Bytes.class.getProtectionDomain().getCodeSource().getLocation();
         FileStorage first = storage(temp);
         first.open(NODE, FOUNDING);
-        try (URLClassLoader loader = new URLClassLoader(new URL[] {classes, core}, null)) {
+        try (URLClassLoader loader = new URLClassLoader(new URL[] {classes, core, protocol}, null)) {
             Class<?> copy = loader.loadClass(FileSystemDisk.class.getName());
             assertThat(copy).isNotSameAs(FileSystemDisk.class);
             Object disk = copy.getConstructor(Path.class).newInstance(temp);

@@ -9,7 +9,7 @@ import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.operator.ClusterSurvey;
 import dev.multipaxos.operator.Operator;
-import dev.multipaxos.runtime.startup.DiscoveryRequests;
+import dev.multipaxos.runtime.cluster.startup.DiscoveryRequests;
 import dev.multipaxos.transport.netty.HostClient;
 import dev.multipaxos.transport.netty.NettyOptions;
 import dev.multipaxos.transport.netty.NettyTransport;

@@ -1,6 +1,6 @@
 package dev.multipaxos.tools;
 
-import dev.multipaxos.runtime.peer.Address;
+import dev.multipaxos.runtime.replication.peer.Address;
 import dev.multipaxos.transport.netty.NettyOptions;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.Tls;

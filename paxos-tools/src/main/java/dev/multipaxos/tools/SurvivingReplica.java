@@ -7,7 +7,7 @@ import dev.multipaxos.core.RestoreGap;
 import dev.multipaxos.core.SlotRanges;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.operator.Restoration;
-import dev.multipaxos.runtime.journal.LogExtent;
+import dev.multipaxos.runtime.replication.journal.LogExtent;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.storage.StorageKeys;
 import dev.multipaxos.storage.directory.DiskReserve;

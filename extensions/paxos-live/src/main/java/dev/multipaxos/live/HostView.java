@@ -5,7 +5,7 @@ import dev.multipaxos.HostStatus;
 import dev.multipaxos.NodeHealth;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosHost;
-import dev.multipaxos.runtime.monitoring.StatusText;
+import dev.multipaxos.runtime.base.monitoring.StatusText;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

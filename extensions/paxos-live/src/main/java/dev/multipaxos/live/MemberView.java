@@ -4,7 +4,7 @@ import dev.multipaxos.LogSlot;
 import dev.multipaxos.NodeHealth;
 import dev.multipaxos.NodeStatus;
 import dev.multipaxos.PaxosNode;
-import dev.multipaxos.runtime.monitoring.StatusText;
+import dev.multipaxos.runtime.base.monitoring.StatusText;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -9,7 +9,7 @@ interface ProcessView extends AutoCloseable {
     /** {@return the state as maps and lists} */
     Map<String, Object> report(GroupQuery query);
 
-    /** {@return the status in the format of {@link dev.multipaxos.runtime.monitoring.StatusText}} */
+    /** {@return the status in the format of {@link dev.multipaxos.runtime.base.monitoring.StatusText}} */
     String statusText();
 
     NodeHealth health();

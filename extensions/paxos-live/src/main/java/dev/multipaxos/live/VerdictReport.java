@@ -2,7 +2,7 @@ package dev.multipaxos.live;
 
 import dev.multipaxos.HostStatus;
 import dev.multipaxos.NodeStatus;
-import dev.multipaxos.runtime.monitoring.StatusText;
+import dev.multipaxos.runtime.base.monitoring.StatusText;
 import dev.multipaxos.runtime.status.Verdict;
 import java.util.ArrayList;
 import java.util.List;

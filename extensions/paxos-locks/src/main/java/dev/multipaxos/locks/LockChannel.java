@@ -2,7 +2,7 @@ package dev.multipaxos.locks;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Watch;
-import dev.multipaxos.runtime.locks.LockRules;
+import dev.multipaxos.runtime.state.locks.LockRules;
 import dev.multipaxos.util.Completions;
 import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.locks.LockReply;

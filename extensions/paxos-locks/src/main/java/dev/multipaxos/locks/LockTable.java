@@ -1,7 +1,7 @@
 package dev.multipaxos.locks;
 
 import dev.multipaxos.StateMachine;
-import dev.multipaxos.runtime.locks.LockRules;
+import dev.multipaxos.runtime.state.locks.LockRules;
 import dev.multipaxos.wire.locks.LockReply;
 import dev.multipaxos.wire.locks.LockRequest;
 import java.util.function.BiConsumer;

@@ -5,7 +5,7 @@ import dev.multipaxos.LocalGroup;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.RemoteGroup;
 import dev.multipaxos.Watch;
-import dev.multipaxos.runtime.locks.LockRules;
+import dev.multipaxos.runtime.state.locks.LockRules;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.locks.Encoding;
 import dev.multipaxos.wire.locks.LockReply;

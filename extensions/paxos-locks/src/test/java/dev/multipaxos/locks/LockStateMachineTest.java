@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.multipaxos.Codec;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StateMachine;
-import dev.multipaxos.runtime.locks.LockRules;
+import dev.multipaxos.runtime.state.locks.LockRules;
 import dev.multipaxos.testkit.junit.ClusterSimulation;
 import dev.multipaxos.testkit.junit.ClusterTest;
 import dev.multipaxos.testkit.sim.Workload;

@@ -29,7 +29,7 @@ import dev.multipaxos.operator.Restoration;
 import dev.multipaxos.rocksdb.RocksStateMachine;
 import dev.multipaxos.rocksdb.RocksStore;
 import dev.multipaxos.rocksdb.RocksTransaction;
-import dev.multipaxos.runtime.locks.LockRules;
+import dev.multipaxos.runtime.state.locks.LockRules;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.HostClient;
 import dev.multipaxos.transport.netty.NettyTransport;

@@ -19,7 +19,7 @@ import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.locks.Shop.Amount;
 import dev.multipaxos.locks.Shop.Message;
-import dev.multipaxos.runtime.locks.LockRules;
+import dev.multipaxos.runtime.state.locks.LockRules;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.HostClient;
 import dev.multipaxos.transport.netty.NettyTransport;

@@ -76,7 +76,7 @@ class MetricsPageTest {
     @Test
     void the_page_lists_every_event_of_the_flight_recorder_with_its_fields() throws Exception {
         List<String> events = new ArrayList<>();
-        for (Class<?> nested : Class.forName("dev.multipaxos.runtime.monitoring.JfrEventRecorder")
+        for (Class<?> nested : Class.forName("dev.multipaxos.runtime.base.monitoring.JfrEventRecorder")
                 .getDeclaredClasses()) {
             if (!Modifier.isAbstract(nested.getModifiers())) {
                 EventType type = EventType.getEventType(nested.asSubclass(Event.class));

@@ -1,9 +1,9 @@
 package dev.multipaxos.ranges;
 
 import com.google.protobuf.ByteString;
+import dev.multipaxos.driver.OutOfLine;
 import dev.multipaxos.ranges.client.Attempt;
 import dev.multipaxos.ranges.proto.RangesProto.CounterStep;
-import dev.multipaxos.util.OutOfLine;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.PaxosNode;
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.fixtures.SystemTools;
@@ -82,7 +83,13 @@ final class MachineProcess implements AutoCloseable {
         try (ZipOutputStream out = new ZipOutputStream(new BufferedOutputStream(Files.newOutputStream(jar)))) {
             out.setLevel(Deflater.NO_COMPRESSION);
             for (Class<?> type : List.of(
-                    PaxosNode.class, FileStorage.class, Tls.class, RocksStore.class, Cluster.class, Machine.class)) {
+                    PaxosNode.class,
+                    Bytes.class,
+                    FileStorage.class,
+                    Tls.class,
+                    RocksStore.class,
+                    Cluster.class,
+                    Machine.class)) {
                 Path root = locationOf(type);
                 for (Path file : Files.isDirectory(root) ? Directories.files(root.resolve("dev")) : List.<Path>of()) {
                     out.putNextEntry(new ZipEntry(root.relativize(file).toString()));

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.multipaxos.fixtures.ChildProcess;
 import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.fixtures.Ports;
-import dev.multipaxos.runtime.membership.FeatureLevelMonitor;
+import dev.multipaxos.runtime.cluster.membership.FeatureLevelMonitor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

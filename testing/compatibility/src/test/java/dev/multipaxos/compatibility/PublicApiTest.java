@@ -15,7 +15,9 @@ import japicmp.model.JApiCompatibility;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.module.ModuleDescriptor;
+import java.lang.module.ModuleDescriptor.Requires;
 import java.lang.module.ModuleFinder;
+import java.lang.module.ModuleReference;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -51,11 +53,14 @@ class PublicApiTest {
 
     private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
 
+    private static final String DEPENDENCY = "<dependency>.*?<artifactId>(.*?)</artifactId>";
     private static final String SHADED = "paxos-shaded";
-    private static final Set<String> BUNDLED_IN_SHADED = Set.of("paxos-core", "paxos-storage", "paxos-transport-netty");
+    private static final String PROTOCOL = "paxos-protocol";
+    private static final Set<String> BUNDLED_IN_SHADED =
+            Set.of(PROTOCOL, "paxos-core", "paxos-storage", "paxos-transport-netty");
 
-    /** The published modules that were added after the latest release, and so have no earlier API. */
-    private static final Set<String> NOT_YET_RELEASED = Set.of();
+    /** The published modules that were added after the latest release. They may hold packages that have moved. */
+    private static final Set<String> NOT_YET_RELEASED = Set.of(PROTOCOL);
 
     private static final Path LISTED_BREAKS = Path.of("src/test/resources/api-breaks.txt");
 
@@ -75,7 +80,7 @@ class PublicApiTest {
 
     @Test
     void every_module_in_the_bom_is_compared() throws IOException {
-        Set<String> uncompared = new HashSet<>(findInBom("<dependency>.*?<artifactId>(.*?)</artifactId>"));
+        Set<String> uncompared = new HashSet<>(findInBom(DEPENDENCY));
         assertThat(uncompared).containsAll(BUNDLED_IN_SHADED);
         jars(previous()).forEach(jar -> uncompared.remove(module(jar)));
         uncompared.remove(SHADED);
@@ -88,8 +93,9 @@ class PublicApiTest {
     void the_public_api_of_the_previous_release_is_still_available() throws IOException {
         Path version = previous();
         List<JApiCmpArchive> now = new ArrayList<>();
-        for (Path jar : jars(version)) {
-            now.add(archive(module(jar), directory(module(jar)).resolve("target/classes")));
+        for (String module : Stream.concat(jars(version).stream().map(PublicApiTest::module), NOT_YET_RELEASED.stream())
+                .toList()) {
+            now.add(archive(module, directory(module).resolve("target/classes")));
         }
         assertCompatible(jars(version), now, listedBreaks());
     }
@@ -101,8 +107,9 @@ class PublicApiTest {
         List<Path> bundled = jars(previous()).stream()
                 .filter(jar -> BUNDLED_IN_SHADED.contains(module(jar)))
                 .toList();
-        List<String> packages =
-                bundled.stream().flatMap(jar -> exports(jar).stream()).toList();
+        List<String> packages = bundled.stream()
+                .flatMap(jar -> exports(descriptor(jar)).stream())
+                .toList();
         List<String> listed = listedBreaks().stream()
                 .filter(line -> packages.contains(line.replaceFirst("\\.[A-Z].*", "")))
                 .toList();
@@ -124,7 +131,7 @@ class PublicApiTest {
         Set<String> exported = new HashSet<>();
         List<JApiCmpArchive> then = new ArrayList<>();
         for (Path jar : jars) {
-            exported.addAll(exports(jar));
+            exported.addAll(exports(descriptor(jar)));
             then.add(new JApiCmpArchive(jar.toFile(), Version.previous()));
         }
 
@@ -152,13 +159,24 @@ class PublicApiTest {
     }
 
     @Test
-    void the_packages_that_the_previous_release_exported_are_still_exported() throws IOException {
+    void a_module_of_the_previous_release_still_gives_access_to_the_packages_that_it_exported() throws IOException {
+        ModuleFinder now = ModuleFinder.of(findInBom(DEPENDENCY).stream()
+                .filter(module -> !module.equals(SHADED))
+                .map(module -> directory(module).resolve("target/classes"))
+                .toArray(Path[]::new));
         for (Path jar : jars(previous())) {
-            String now = Files.readString(directory(module(jar)).resolve("src/main/java/module-info.java"));
-            assertThat(now).contains("module " + descriptor(jar).name() + " {");
-            assertThat(exports(jar))
+            ModuleDescriptor module =
+                    now.find(descriptor(jar).name()).orElseThrow().descriptor();
+            Stream<ModuleDescriptor> implied = module.requires().stream()
+                    .filter(requires -> requires.modifiers().equals(Set.of(Requires.Modifier.TRANSITIVE)))
+                    .flatMap(requires -> now.find(requires.name()).stream())
+                    .map(ModuleReference::descriptor);
+
+            assertThat(exports(descriptor(jar)))
                     .isNotEmpty()
-                    .allSatisfy(name -> assertThat(now).contains("exports " + name + ";"));
+                    .isSubsetOf(Stream.concat(Stream.of(module), implied)
+                            .flatMap(each -> exports(each).stream())
+                            .toList());
         }
     }
 
@@ -186,9 +204,9 @@ class PublicApiTest {
         return ModuleFinder.of(jar).findAll().iterator().next().descriptor();
     }
 
-    /** {@return the packages that a jar exports to all modules} */
-    private static List<String> exports(Path jar) {
-        return descriptor(jar).exports().stream()
+    /** {@return the packages that a module exports to all modules} */
+    private static List<String> exports(ModuleDescriptor module) {
+        return module.exports().stream()
                 .filter(exports -> !exports.isQualified())
                 .map(ModuleDescriptor.Exports::source)
                 .toList();
@@ -276,7 +294,12 @@ class PublicApiTest {
     }
 
     private static Path directory(String module) {
-        Path extension = ROOT.resolve("extensions").resolve(module);
-        return Files.isDirectory(extension) ? extension : ROOT.resolve(module);
+        return ROOT.resolve(
+                switch (module) {
+                    case PROTOCOL -> "paxos-core/protocol";
+                    case "paxos-core" -> "paxos-core/node";
+                    case "paxos-storage", "paxos-transport-netty" -> module;
+                    default -> "extensions/" + module;
+                });
     }
 }

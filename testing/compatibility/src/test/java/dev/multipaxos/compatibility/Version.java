@@ -3,6 +3,7 @@ package dev.multipaxos.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.PaxosNode;
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.codecs.Json;
 import dev.multipaxos.locks.Locks;
 import dev.multipaxos.ranges.Ranges;
@@ -116,6 +117,7 @@ record Version(String name, List<Path> classPath, Path jdk, List<String> options
 
     private static List<Path> library() {
         return Stream.of(
+                        Bytes.class,
                         PaxosNode.class,
                         FileStorage.class,
                         NettyTransport.class,

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Register;
-import dev.multipaxos.runtime.peer.AddressBook;
+import dev.multipaxos.runtime.replication.peer.AddressBook;
 import dev.multipaxos.wire.Contact;
 import org.junit.jupiter.api.Test;
 

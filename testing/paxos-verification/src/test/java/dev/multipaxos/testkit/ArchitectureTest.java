@@ -14,6 +14,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.lang.ArchRule;
+import dev.multipaxos.driver.Driver;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -34,7 +35,8 @@ import org.junit.jupiter.api.Test;
 /**
  * Enforces the structure that {@code docs/architecture.md} describes: dependencies point toward the protocol, the
  * protocol is a pure function, and every published artifact is a Java module. For modules that are built before this
- * module, the test reads the compiled classes. For the other modules, it reads the sources.
+ * module, the test reads the compiled classes. For the other modules, it reads the sources. {@link
+ * RuntimeLayersTest} has the rules for the folders of the runtime.
  */
 @Tag("slow")
 class ArchitectureTest {
@@ -43,6 +45,7 @@ class ArchitectureTest {
     private static final String BYTES = "dev.multipaxos.bytes";
     private static final String SPI = "dev.multipaxos.spi";
     private static final String CORE = "dev.multipaxos.core";
+    private static final String DRIVER = "dev.multipaxos.driver";
     private static final String WIRE = "dev.multipaxos.wire..";
     private static final String SENDER = "dev.multipaxos.sender";
     private static final String RUNTIME = "dev.multipaxos.runtime";
@@ -63,35 +66,6 @@ class ArchitectureTest {
      * empty name stands for the parent package itself.
      */
     private static final Map<String, List<String>> LAYERS = Map.of(
-            RUNTIME,
-            List.of(
-                    "session",
-                    "memory",
-                    "config",
-                    "loop",
-                    "monitoring",
-                    "clock",
-                    "store",
-                    "checkpoint",
-                    "metadata",
-                    "locks",
-                    "execution",
-                    "divergence",
-                    "journal",
-                    "peer",
-                    "calls",
-                    "service",
-                    "snapshot",
-                    "environment",
-                    "startup",
-                    "leadership",
-                    "locks.service",
-                    "feed",
-                    "membership",
-                    "group",
-                    "node",
-                    "host..",
-                    "status"),
             "dev.multipaxos.operator",
             List.of("remote", "format", "restore", "backup", ""),
             "dev.multipaxos.wire",
@@ -132,7 +106,11 @@ class ArchitectureTest {
     @BeforeAll
     static void importLibrary() {
         List<Path> compiled = Stream.of(
-                        "paxos-core", "paxos-storage", "paxos-transport-netty", "extensions/paxos-testkit")
+                        "paxos-core/protocol",
+                        "paxos-core/node",
+                        "paxos-storage",
+                        "paxos-transport-netty",
+                        "extensions/paxos-testkit")
                 .map(module -> ROOT.resolve(module).resolve("target").resolve("classes"))
                 .toList();
         assertThat(compiled)
@@ -155,6 +133,11 @@ class ArchitectureTest {
     @Test
     void the_protocol_depends_only_on_bytes() {
         mayUse(CORE, CORE, BYTES).check(library);
+    }
+
+    @Test
+    void the_driver_depends_only_on_the_protocol() {
+        mayUse(DRIVER, DRIVER, CORE, BYTES).check(library);
     }
 
     @Test
@@ -246,7 +229,9 @@ class ArchitectureTest {
     @Test
     void the_path_of_a_command_does_not_know_the_services_of_a_group() {
         DescribedPredicate<JavaClass> path = JavaClass.Predicates.resideInAnyPackage(
-                        RUNTIME + ".calls", RUNTIME + ".leadership", RUNTIME + ".peer")
+                        "dev.multipaxos.runtime.calls",
+                        "dev.multipaxos.runtime.cluster.leadership",
+                        "dev.multipaxos.runtime.replication.peer")
                 .or(
                         DescribedPredicate.describe(
                                 "are the event loop or its dispatchers",
@@ -257,7 +242,10 @@ class ArchitectureTest {
                 .that(path)
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage(RUNTIME + ".locks..", RUNTIME + ".feed", RUNTIME + ".requests", API + ".wire.locks")
+                .resideInAnyPackage(
+                        "dev.multipaxos.runtime.state.locks",
+                        "dev.multipaxos.runtime.services..",
+                        "dev.multipaxos.wire.locks")
                 .orShould()
                 .dependOnClassesThat()
                 .haveSimpleNameStartingWith("Feed")
@@ -278,7 +266,8 @@ class ArchitectureTest {
                 .resideInAPackage(STORAGE)
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage(API, CORE, WIRE, SENDER, RUNTIME + "..", NETTY, TESTKIT, "com.google.protobuf..")
+                .resideInAnyPackage(
+                        API, CORE, DRIVER, WIRE, SENDER, RUNTIME + "..", NETTY, TESTKIT, "com.google.protobuf..")
                 .check(library);
     }
 
@@ -290,6 +279,8 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(CORE, RUNTIME + "..", STORAGE, TESTKIT, "com.google.protobuf..")
+                .orShould()
+                .dependOnClassesThat(named("are the driver", Set.of(Driver.class.getName())))
                 .check(library);
     }
 
@@ -338,19 +329,19 @@ class ArchitectureTest {
     @Test
     void the_library_logs_through_a_logger_that_escapes_line_breaks() throws IOException {
         assertThat(librarySourcesWith("LoggerFactory"))
-                .containsExactly("paxos-core/src/main/java/dev/multipaxos/util/OneLineLog.java");
+                .containsExactly("paxos-core/node/src/main/java/dev/multipaxos/util/OneLineLog.java");
     }
 
     @Test
     void the_library_renames_and_deletes_files_in_one_class_which_retries_on_windows() throws IOException {
         assertThat(librarySourcesWith("\\bFiles(\\.|::)(move|delete)|renameTo|toFile\\(\\)\\.delete"))
-                .containsExactly("paxos-core/src/main/java/dev/multipaxos/util/FileChanges.java");
+                .containsExactly("paxos-core/node/src/main/java/dev/multipaxos/util/FileChanges.java");
     }
 
     @Test
     void the_library_and_its_commands_create_files_in_one_class_which_keeps_other_users_out() throws IOException {
         assertThat(sourcesWith("(extensions/)?paxos-(?!testkit).*", CREATES_FILE))
-                .containsExactly("paxos-core/src/main/java/dev/multipaxos/util/OwnerOnly.java");
+                .containsExactly("paxos-core/node/src/main/java/dev/multipaxos/util/OwnerOnly.java");
     }
 
     @Test
@@ -483,7 +474,7 @@ class ArchitectureTest {
             }
         }
 
-        assertThat(published).contains("paxos-core");
+        assertThat(published).contains("paxos-core/protocol", "paxos-core/node");
         assertThat(published)
                 .allSatisfy(module -> assertThat(ROOT.resolve(module).resolve("src/main/java/module-info.java"))
                         .isRegularFile());

@@ -24,7 +24,7 @@ import dev.multipaxos.fixtures.Ports;
 import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.Operator;
 import dev.multipaxos.operator.Restoration;
-import dev.multipaxos.runtime.peer.BootstrapCheck;
+import dev.multipaxos.runtime.replication.peer.BootstrapCheck;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;

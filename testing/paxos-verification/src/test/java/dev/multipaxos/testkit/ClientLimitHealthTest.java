@@ -10,7 +10,7 @@ import dev.multipaxos.PaxosHost;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Counter;
-import dev.multipaxos.runtime.monitoring.StatusText;
+import dev.multipaxos.runtime.base.monitoring.StatusText;
 import dev.multipaxos.spi.ClientConnections;
 import dev.multipaxos.spi.ForwardingTransport;
 import dev.multipaxos.spi.Transport;

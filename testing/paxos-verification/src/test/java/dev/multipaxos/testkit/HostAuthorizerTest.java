@@ -18,7 +18,7 @@ import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.GroupInfo;
 import dev.multipaxos.operator.GroupListing;
 import dev.multipaxos.operator.Operator;
-import dev.multipaxos.runtime.monitoring.StatusText;
+import dev.multipaxos.runtime.base.monitoring.StatusText;
 import dev.multipaxos.spi.Authorizer;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.transport.netty.HostClient;

@@ -16,7 +16,7 @@ import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Watch;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Counter;
-import dev.multipaxos.runtime.monitoring.StatusText;
+import dev.multipaxos.runtime.base.monitoring.StatusText;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -45,7 +45,12 @@ class LibrariesTest {
 
     private static String startWith(Class<?>... libraries) throws Exception {
         URL[] places = Stream.concat(
-                        Stream.of(PaxosNode.class, MemoryStorage.class, Counter.class, LibrariesTest.class),
+                        Stream.of(
+                                PaxosNode.class,
+                                Transport.class,
+                                MemoryStorage.class,
+                                Counter.class,
+                                LibrariesTest.class),
                         Stream.of(libraries))
                 .map(LibrariesTest::location)
                 .toArray(URL[]::new);

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -29,7 +28,8 @@ class PublishedPomsTest {
         TreeSet<String> published = new TreeSet<>();
         for (String module : all("<module>(.*?)</module>", pom(""))) {
             if (!module.equals("extensions/paxos-bom") && !pom(module).contains("<maven.deploy.skip>true<")) {
-                published.add(Path.of(module).getFileName().toString());
+                published.add(all("</parent>\\s*<artifactId>(.*?)</artifactId>", pom(module))
+                        .getFirst());
             }
         }
         assertThat(all("<dependency>.*?<artifactId>(.*?)</artifactId>", bom))

@@ -18,7 +18,7 @@ import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.fixtures.Cluster;
 import dev.multipaxos.fixtures.Warnings;
-import dev.multipaxos.runtime.membership.FeatureLevelMonitor;
+import dev.multipaxos.runtime.cluster.membership.FeatureLevelMonitor;
 import dev.multipaxos.spi.Transport;
 import dev.multipaxos.wire.FeatureLevels;
 import java.io.DataInputStream;

@@ -1,10 +1,10 @@
 package dev.multipaxos.ranges.client;
 
+import dev.multipaxos.driver.OutOfLine;
 import dev.multipaxos.ranges.proto.RangesProto.Batch;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
 import dev.multipaxos.ranges.proto.RangesProto.Response;
 import dev.multipaxos.ranges.wire.Messages;
-import dev.multipaxos.util.OutOfLine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

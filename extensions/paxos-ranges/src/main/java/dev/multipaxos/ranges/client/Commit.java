@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.ByteString;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.driver.OutOfLine;
 import dev.multipaxos.ranges.proto.RangesProto.Decide;
 import dev.multipaxos.ranges.proto.RangesProto.Decision;
 import dev.multipaxos.ranges.proto.RangesProto.Part;
@@ -20,7 +21,6 @@ import dev.multipaxos.ranges.proto.RangesProto.Version;
 import dev.multipaxos.ranges.wire.Parts;
 import dev.multipaxos.ranges.wire.Span;
 import dev.multipaxos.util.Completions;
-import dev.multipaxos.util.OutOfLine;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

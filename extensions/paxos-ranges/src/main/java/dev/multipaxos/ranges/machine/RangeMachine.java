@@ -2,6 +2,7 @@ package dev.multipaxos.ranges.machine;
 
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
+import dev.multipaxos.driver.OutOfLine;
 import dev.multipaxos.ranges.proto.RangesProto.Advance;
 import dev.multipaxos.ranges.proto.RangesProto.Claim;
 import dev.multipaxos.ranges.proto.RangesProto.Request;
@@ -12,7 +13,6 @@ import dev.multipaxos.ranges.proto.RangesProto.Version;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.ranges.wire.Messages;
 import dev.multipaxos.ranges.wire.Span;
-import dev.multipaxos.util.OutOfLine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;

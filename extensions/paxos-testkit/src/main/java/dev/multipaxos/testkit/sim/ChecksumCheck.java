@@ -5,8 +5,8 @@ import static java.util.Objects.requireNonNull;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Record;
-import dev.multipaxos.runtime.execution.ResponseHasher;
 import dev.multipaxos.runtime.group.GroupRuntime;
+import dev.multipaxos.runtime.state.execution.ResponseHasher;
 import dev.multipaxos.wire.ResponseChecksum;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.stored.RecordCodec;

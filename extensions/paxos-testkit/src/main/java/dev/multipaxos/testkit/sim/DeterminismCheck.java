@@ -3,7 +3,7 @@ package dev.multipaxos.testkit.sim;
 import static java.util.Objects.requireNonNullElse;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.startup.ReplayMismatch;
+import dev.multipaxos.runtime.cluster.startup.ReplayMismatch;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;

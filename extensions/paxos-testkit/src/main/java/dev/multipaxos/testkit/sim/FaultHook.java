@@ -2,7 +2,7 @@ package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Message;
-import dev.multipaxos.runtime.loop.Driver;
+import dev.multipaxos.driver.Driver;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.storage.disk.Disk;
 import java.util.function.LongConsumer;

@@ -10,7 +10,7 @@ import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.StateMachine.Context;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.store.Resources;
+import dev.multipaxos.runtime.state.store.Resources;
 import dev.multipaxos.testkit.history.Specification;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

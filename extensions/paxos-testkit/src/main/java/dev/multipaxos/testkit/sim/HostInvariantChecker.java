@@ -6,7 +6,7 @@ import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.runtime.group.GroupRuntime;
-import dev.multipaxos.runtime.snapshot.HostedSnapshots;
+import dev.multipaxos.runtime.replication.snapshot.HostedSnapshots;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.catalog.GroupEntry;

@@ -2,10 +2,10 @@ package dev.multipaxos.testkit.sim;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.multipaxos.runtime.execution.ApplyStall;
 import dev.multipaxos.runtime.host.HostRuntime;
 import dev.multipaxos.runtime.host.HostedGroup;
 import dev.multipaxos.runtime.host.workers.WorkerPool;
+import dev.multipaxos.runtime.state.execution.ApplyStall;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

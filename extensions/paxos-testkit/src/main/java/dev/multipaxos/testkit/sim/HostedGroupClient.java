@@ -1,7 +1,7 @@
 package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.Consistency;
-import dev.multipaxos.runtime.session.SessionRules;
+import dev.multipaxos.runtime.state.session.SessionRules;
 import dev.multipaxos.wire.catalog.GroupEntry;
 
 /** A remote client of one group on hosts. */

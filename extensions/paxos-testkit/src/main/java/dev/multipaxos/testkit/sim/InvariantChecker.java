@@ -7,7 +7,7 @@ import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Register;
 import dev.multipaxos.core.Value;
-import dev.multipaxos.runtime.session.SessionRules;
+import dev.multipaxos.runtime.state.session.SessionRules;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;

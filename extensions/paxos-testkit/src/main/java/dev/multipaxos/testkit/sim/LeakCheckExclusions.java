@@ -11,8 +11,8 @@ final class LeakCheckExclusions {
     private static final String FIELDS = """
             # what the log and the files hold
             core.Members earlier
-            runtime.snapshot.JournalHold marks
-            runtime.snapshot.JournalTrim snapshotBytes
+            runtime.replication.snapshot.JournalHold marks
+            runtime.replication.snapshot.JournalTrim snapshotBytes
             storage.format.SlotIndex segments groups
             storage.format.BoundsTracker groups starts
             storage.verify.DirectoryCheck knownSnapshots reported
@@ -25,8 +25,8 @@ final class LeakCheckExclusions {
             runtime.calls.ClientOutcomes spares
             runtime.calls.GroupServices services
             runtime.calls.PendingProposals ports
-            runtime.loop.Deadlines activeTasks pending
-            runtime.loop.Mailbox draining
+            runtime.base.loop.Deadlines activeTasks pending
+            runtime.base.loop.Mailbox draining
             runtime.node.NodeThreads applications jobs
             storage.directory.SegmentPreallocator ready
             storage.directory.SpaceGauge warnBytes stopBytes segmentBytes
@@ -35,41 +35,41 @@ final class LeakCheckExclusions {
             transport.netty.client.Callbacks createdThreads
             transport.netty.io.EventLoops started
             # fitness, which keeps measurements and the last report of each peer
-            runtime.leadership.FitnessReports received
-            runtime.leadership.LagTracker marks
-            runtime.leadership.LinkDrain links drainedPeers
-            runtime.leadership.MachineMonitor links peers
-            runtime.leadership.SlowdownDetector findings peerLags lastApplies
+            runtime.cluster.leadership.FitnessReports received
+            runtime.cluster.leadership.LagTracker marks
+            runtime.cluster.leadership.LinkDrain links drainedPeers
+            runtime.cluster.leadership.MachineMonitor links peers
+            runtime.cluster.leadership.SlowdownDetector findings peerLags lastApplies
             # flow control, which keeps a fixed amount of state for each peer
-            runtime.peer.FlowControl followers
-            runtime.peer.FollowerFlow responseBytes
-            runtime.peer.PeerLinks links
-            runtime.peer.VoteReports links
-            runtime.peer.SendWindow marks windowBytes
+            runtime.replication.peer.FlowControl followers
+            runtime.replication.peer.FollowerFlow responseBytes
+            runtime.replication.peer.PeerLinks links
+            runtime.replication.peer.VoteReports links
+            runtime.replication.peer.SendWindow marks windowBytes
             # measurements, predicted sizes and cumulative counters
             runtime.calls.CommandCosts averages
             runtime.calls.MemberPort roomBytes
-            runtime.feed.PageSize bytes
-            runtime.journal.SyncLatency bytes
-            runtime.monitoring.HealthLog seenSinceNanos
+            runtime.services.feed.PageSize bytes
+            runtime.replication.journal.SyncLatency bytes
+            runtime.base.monitoring.HealthLog seenSinceNanos
             sender.KeepAliveSchedule acknowledgedBytes resultBytes seenBytes
             sender.ResponseWindow recentBytes suspectedBytes
             transport.netty.io.WriteQueue lastTurnBytes
             # known peers and the state that they reported
             core.Configuration sets
             runtime.calls.Forwarder senders
-            runtime.service.ServiceRequestHandler disconnections
-            runtime.calls.ClientService publishedMembers
-            runtime.journal.JournalMetadata pinned
-            runtime.startup.DiscoveryResponder membersSeenNanos
-            runtime.startup.SeedCheck foreign seeds
-            runtime.membership.SeedSearch seeds
-            runtime.peer.AddressBook contacts connectedAddresses members
-            runtime.peer.BootstrapBarrier silent
-            runtime.peer.Handshake lagging storages
-            runtime.peer.PeerGate connected
-            runtime.peer.FeatureLevelUpgrade features others
-            runtime.snapshot.SnapshotReceiver avoided offers
+            runtime.calls.bridge.ServiceRequestHandler disconnections
+            runtime.calls.RemoteClients publishedMembers
+            runtime.replication.journal.JournalMetadata pinned
+            runtime.cluster.startup.DiscoveryResponder membersSeenNanos
+            runtime.cluster.startup.SeedCheck foreign seeds
+            runtime.cluster.membership.SeedSearch seeds
+            runtime.replication.peer.AddressBook contacts connectedAddresses members
+            runtime.replication.peer.BootstrapBarrier silent
+            runtime.replication.peer.Handshake lagging storages
+            runtime.replication.peer.PeerGate connected
+            runtime.replication.peer.FeatureLevelUpgrade features others
+            runtime.replication.snapshot.SnapshotReceiver avoided offers
             transport.netty.server.InboundConnections open peers
             transport.netty.server.MemberAddresses addresses
             transport.netty.io.EventLoops dialled
@@ -79,25 +79,25 @@ final class LeakCheckExclusions {
             transport.netty.client.ForeignServers configured
             transport.netty.client.connect.Reachability gateways histories
             # recent joins, which expire or have a fixed limit
-            runtime.membership.IdAssigner assigned
-            runtime.membership.JoinHistory joins members nonMembers waiting
-            runtime.membership.MemberChanges beingAdded
+            runtime.cluster.membership.IdAssigner assigned
+            runtime.cluster.membership.JoinHistory joins members nonMembers waiting
+            runtime.cluster.membership.MemberChanges beingAdded
             # data that offline or lagging members may still request
             core.ReplicatedLog bytes
-            runtime.snapshot.SnapshotSender awaiting sendings
-            runtime.divergence.DivergenceDetector reportedNanos rounds
-            runtime.divergence.DivergenceDetector$Round digests
-            runtime.divergence.HistoryCheck latest requests
+            runtime.replication.snapshot.SnapshotSender awaiting sendings
+            runtime.state.divergence.DivergenceDetector reportedNanos rounds
+            runtime.state.divergence.DivergenceDetector$Round digests
+            runtime.state.divergence.HistoryCheck latest requests
             # the history of the change feed, whose bound GroupMetadataTest checks
-            runtime.metadata.SkippedCommands ranges
-            runtime.metadata.OpenCursor lagBytes
+            runtime.state.metadata.SkippedCommands ranges
+            runtime.state.metadata.OpenCursor lagBytes
             # the lock table, whose size is bounded, and the ages of its renewals
-            runtime.locks.MemoryRecords bytes records
-            runtime.locks.VersionAges seenNanos
+            runtime.state.locks.MemoryRecords bytes records
+            runtime.state.locks.VersionAges seenNanos
             # sessions, which expire by log time
-            runtime.execution.Execution resultBytes
-            runtime.session.Session bytes
-            runtime.session.Sessions resultBytes
+            runtime.state.execution.Execution resultBytes
+            runtime.state.session.Session bytes
+            runtime.state.session.Sessions resultBytes
             transport.netty.client.GroupClient sessions
             """;
 

@@ -4,7 +4,7 @@ import dev.multipaxos.Members;
 import dev.multipaxos.MembershipChange;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Register;
-import dev.multipaxos.runtime.config.JoinConfig;
+import dev.multipaxos.runtime.base.config.JoinConfig;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.StorageException;
 import java.time.Duration;

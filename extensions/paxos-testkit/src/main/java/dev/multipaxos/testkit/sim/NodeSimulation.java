@@ -6,7 +6,7 @@ import dev.multipaxos.NodeHealth;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Message;
-import dev.multipaxos.runtime.snapshot.SnapshotShortcut;
+import dev.multipaxos.runtime.replication.snapshot.SnapshotShortcut;
 import dev.multipaxos.wire.FeatureLevels;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.peer.ControlMessage;
@@ -513,12 +513,12 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
                 }
                 leakCheck.scan(node.parts());
                 if (healed.size() < nodes.size()) { // The warning about a member that is lost for good stays true.
-                    leakCheck.exempt("runtime.monitoring.HealthLog.reported");
+                    leakCheck.exempt("runtime.base.monitoring.HealthLog.reported");
                 }
                 NodeHealth health = node.group().status().health();
                 if (swarm.drew(Fault.WITNESS) && health.has(NodeHealth.Reason.JOURNAL_UNTRIMMED)) {
                     // A witness fetches a snapshot every 2 s, in which keep-alives can fill a tiny journal many times.
-                    leakCheck.exempt("runtime.monitoring.HealthLog.reported");
+                    leakCheck.exempt("runtime.base.monitoring.HealthLog.reported");
                 }
                 if (node.isLeader() && snapshotSlotsOfWitnesses(healed) > witnessSlots) {
                     // The next transfer may begin before the leader has closed the snapshot of the last one.
@@ -528,7 +528,7 @@ final class NodeSimulation extends SimulatedCluster<SimulatedNode> implements Si
                     leakCheck.exempt("runtime.group.PeerMessageDispatcher.warned");
                 }
                 if (health.has(NodeHealth.Reason.UNSAFE_ZONES)) {
-                    leakCheck.exempt("runtime.monitoring.HealthLog.warnedOf");
+                    leakCheck.exempt("runtime.base.monitoring.HealthLog.warnedOf");
                 }
             }
             check(leakCheck.areNone(), () -> "no leaks: " + node + " has fields that are " + leakCheck);

@@ -3,7 +3,7 @@ package dev.multipaxos.testkit.sim;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.execution.LogEvents;
+import dev.multipaxos.runtime.state.execution.LogEvents;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import java.io.DataInputStream;

@@ -1,7 +1,7 @@
 package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.Snapshot;
-import dev.multipaxos.runtime.store.Resources;
+import dev.multipaxos.runtime.state.store.Resources;
 import java.io.IOException;
 import java.io.OutputStream;
 

@@ -2,7 +2,7 @@ package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.Consistency;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.session.SessionRules;
+import dev.multipaxos.runtime.state.session.SessionRules;
 import dev.multipaxos.wire.client.ClientMessage;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.client.ReadTerms;

@@ -4,8 +4,8 @@ import static dev.multipaxos.testkit.sim.Checks.check;
 
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Value;
-import dev.multipaxos.runtime.session.SessionRules;
-import dev.multipaxos.runtime.session.Sessions;
+import dev.multipaxos.runtime.state.session.SessionRules;
+import dev.multipaxos.runtime.state.session.Sessions;
 import dev.multipaxos.wire.Command;
 import dev.multipaxos.wire.Commands;
 import dev.multipaxos.wire.FeatureLevels;

@@ -1,6 +1,6 @@
 package dev.multipaxos.testkit.sim;
 
-import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.base.loop.TimeSource;
 import java.time.Duration;
 
 /**

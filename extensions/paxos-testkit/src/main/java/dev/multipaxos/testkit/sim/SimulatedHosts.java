@@ -11,7 +11,7 @@ import dev.multipaxos.Timing;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.core.Message;
-import dev.multipaxos.runtime.config.JoinConfig;
+import dev.multipaxos.runtime.base.config.JoinConfig;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.HostedGroup;
 import dev.multipaxos.runtime.host.catalog.Catalog;

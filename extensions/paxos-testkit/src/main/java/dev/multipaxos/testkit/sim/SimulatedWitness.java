@@ -1,7 +1,7 @@
 package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.Snapshot;
-import dev.multipaxos.runtime.execution.Stateless;
+import dev.multipaxos.runtime.state.execution.Stateless;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.OptionalLong;

@@ -6,7 +6,7 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.StateMachine.Context;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.requestids.SpanContext;
-import dev.multipaxos.runtime.store.Resources;
+import dev.multipaxos.runtime.state.store.Resources;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,7 +10,7 @@ import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Parameters;
 import dev.multipaxos.core.Quorums;
 import dev.multipaxos.core.Voter;
-import dev.multipaxos.runtime.session.SessionRules;
+import dev.multipaxos.runtime.state.session.SessionRules;
 import dev.multipaxos.wire.FeatureLevels;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -6,7 +6,7 @@ import dev.multipaxos.GroupStatus;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.config.JoinConfig;
+import dev.multipaxos.runtime.base.config.JoinConfig;
 import dev.multipaxos.runtime.host.HostedGroup;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import java.time.Duration;

@@ -1,9 +1,9 @@
 package dev.multipaxos.transport.netty.client;
 
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.driver.OutOfLine;
 import dev.multipaxos.sender.ClientPort;
 import dev.multipaxos.transport.netty.io.HostPort;
-import dev.multipaxos.util.OutOfLine;
 import dev.multipaxos.wire.ErrorCode;
 import java.util.ArrayDeque;
 import java.util.Collection;

@@ -1,7 +1,7 @@
 package dev.multipaxos.transport.netty.io;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.util.OutOfLine;
+import dev.multipaxos.driver.OutOfLine;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.PaxosNode;
+import dev.multipaxos.spi.Transport;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.io.NettyVersion.Artifact;
 import java.io.IOException;
@@ -140,7 +141,7 @@ class NettyVersionTest {
     /** Runs the check in a class loader that sees only the test's jars, the library and its other dependencies. */
     private void check() throws Exception {
         List<URL> path = new ArrayList<>(classPath);
-        Stream.of(NettyTransport.class, PaxosNode.class, Logger.class)
+        Stream.of(NettyTransport.class, PaxosNode.class, Transport.class, Logger.class)
                 .map(its -> its.getProtectionDomain().getCodeSource().getLocation())
                 .forEach(path::add);
         // The loader has no parent, because the platform loader would find the classes on this test's module path.

@@ -4,7 +4,7 @@ import dev.multipaxos.Codec;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.HostListener;
 import dev.multipaxos.Slowdown;
-import dev.multipaxos.runtime.config.MemberOptions;
+import dev.multipaxos.runtime.base.config.MemberOptions;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.HostRuntime;
 import dev.multipaxos.runtime.host.HostSettings;

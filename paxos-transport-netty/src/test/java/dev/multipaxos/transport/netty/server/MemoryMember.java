@@ -2,13 +2,13 @@ package dev.multipaxos.transport.netty.server;
 
 import dev.multipaxos.Codec;
 import dev.multipaxos.NodeListener;
-import dev.multipaxos.runtime.config.MemberOptions;
-import dev.multipaxos.runtime.config.NodeSettings;
-import dev.multipaxos.runtime.execution.Stateless;
+import dev.multipaxos.runtime.base.config.MemberOptions;
+import dev.multipaxos.runtime.base.config.NodeSettings;
+import dev.multipaxos.runtime.base.loop.TimeSource;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.group.Wiring;
-import dev.multipaxos.runtime.loop.TimeSource;
 import dev.multipaxos.runtime.node.SteppedNode;
+import dev.multipaxos.runtime.state.execution.Stateless;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.multipaxos.transport.netty.server;
 
-import dev.multipaxos.runtime.execution.Execution;
+import dev.multipaxos.runtime.state.execution.Execution;
 import dev.multipaxos.service.RequestService;
 import dev.multipaxos.service.ServiceLink;
 import java.time.Duration;

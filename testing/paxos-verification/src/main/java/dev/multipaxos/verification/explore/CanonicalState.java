@@ -7,7 +7,7 @@ import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.ReplicaState.Volatile;
 import dev.multipaxos.core.Role;
 import dev.multipaxos.core.SlotRanges;
-import dev.multipaxos.runtime.loop.Driver;
+import dev.multipaxos.driver.Driver;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package dev.multipaxos.verification.explore;
 
 import dev.multipaxos.core.ReplicaState;
-import dev.multipaxos.runtime.loop.Driver;
+import dev.multipaxos.driver.Driver;
 
 /**
  * The state of one node between two inputs, as an immutable value.

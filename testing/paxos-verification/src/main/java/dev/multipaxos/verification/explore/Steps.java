@@ -12,7 +12,7 @@ import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Parameters;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.Value;
-import dev.multipaxos.runtime.loop.Driver;
+import dev.multipaxos.driver.Driver;
 import dev.multipaxos.verification.explore.Turn.Sent;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -8,7 +8,7 @@ import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.core.Value;
-import dev.multipaxos.runtime.loop.Driver;
+import dev.multipaxos.driver.Driver;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.multipaxos.testkit.sim;
 import static java.util.Objects.requireNonNull;
 
 import dev.multipaxos.bytes.Bytes;
-import dev.multipaxos.runtime.loop.TimeSource;
+import dev.multipaxos.runtime.base.loop.TimeSource;
 import dev.multipaxos.spi.Transport;
 import java.time.Duration;
 import java.util.ArrayDeque;

@@ -10,7 +10,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import dev.multipaxos.NodeHealth.Reason;
 import dev.multipaxos.fixtures.Warnings;
-import dev.multipaxos.runtime.monitoring.HealthLog;
+import dev.multipaxos.runtime.base.monitoring.HealthLog;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,7 +10,7 @@ final class BackupMutants {
     private BackupMutants() {}
 
     private static Mutant operator(String type, String name, String breaks, String original, String replacement) {
-        String file = "paxos-core/src/main/java/dev/multipaxos/operator/" + type + ".java";
+        String file = "paxos-core/node/src/main/java/dev/multipaxos/operator/" + type + ".java";
         return new Mutant(name, breaks, file, original, replacement, "", "");
     }
 
@@ -50,7 +50,7 @@ final class BackupMutants {
                         .foundBy("operator.backup.ConsistentCutTest"
                                 + ".no_consistent_state_is_found_while_a_log_grows_in_every_round"),
                 Mutant.runtime(
-                                "snapshot/SnapshotExporter",
+                                "replication/snapshot/SnapshotExporter",
                                 "LEASE_KEEPS_NO_LOG",
                                 "the log after a snapshot is trimmed while a backup copies that snapshot",
                                 "lease.holdsLog() ? id.slot() + 1 : Long.MAX_VALUE",

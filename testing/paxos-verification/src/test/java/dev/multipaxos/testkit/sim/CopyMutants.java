@@ -9,14 +9,14 @@ import java.util.List;
  */
 final class CopyMutants {
     private static final String WHOLE_MEMBERS = "testkit.sim.DifferingCopiesTest.";
-    private static final String ONE_MEMBER = "runtime.divergence.DivergenceDetectorTest.";
+    private static final String ONE_MEMBER = "runtime.state.divergence.DivergenceDetectorTest.";
 
     private CopyMutants() {}
 
     static List<Mutant> all() {
         return List.of(
                 runtime(
-                                "execution/Execution",
+                                "state/execution/Execution",
                                 "SKIPPED_ANSWERS_COMPARED",
                                 "a member skips slots by installing a snapshot, but still reports a digest of their"
                                         + " results to the divergence check",
@@ -33,21 +33,21 @@ final class CopyMutants {
                                 "throw why;")
                         .foundBy(WHOLE_MEMBERS + "a_member_whose_state_has_diverged_refuses_to_restart"),
                 runtime(
-                                "divergence/DivergenceDetector",
+                                "state/divergence/DivergenceDetector",
                                 "HALF_IS_A_MAJORITY",
                                 "a member stops when only half of the replicas differ from its own replica",
                                 ".count() > holders.size()",
                                 ".count() >= holders.size()")
                         .foundBy(ONE_MEMBER + "an_even_split_is_reported_and_stops_no_member"),
                 runtime(
-                                "divergence/DivergenceDetector",
+                                "state/divergence/DivergenceDetector",
                                 "PROGRAMS_MIXED",
                                 "the digests of the state are compared between members that run different builds",
                                 "return isSameProgram;",
                                 "return true;")
                         .foundBy(ONE_MEMBER + "state_digests_of_another_build_cause_no_stop_and_no_report"),
                 runtime(
-                                "divergence/DivergenceDetector",
+                                "state/divergence/DivergenceDetector",
                                 "STRANGE_FROM_THE_START",
                                 "a member that has never matched the others since startup stops as diverged. It may"
                                         + " merely encode the same state differently",

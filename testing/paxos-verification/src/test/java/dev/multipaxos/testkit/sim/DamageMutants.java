@@ -86,29 +86,29 @@ final class DamageMutants {
                         .foundBy(
                                 "core.RebuildingTest.a_node_reports_rebuilt_slots_as_held_only_after_a_snapshot_covers_them"),
                 runtime(
-                                "journal/LogReader",
+                                "replication/journal/LogReader",
                                 "OLDER_VOTE_SERVED_AS_CHOSEN",
                                 "when a slot's latest records are corrupt, a node sends an older vote to a peer as the"
                                         + " chosen value",
                                 "lost.containsAll(slot, slot) ? null : values.get(slot)",
                                 "values.get(slot)")
-                        .foundBy("runtime.journal.LogReaderTest.slots_in_a_corrupt_range_are_not_served"),
+                        .foundBy("runtime.replication.journal.LogReaderTest.slots_in_a_corrupt_range_are_not_served"),
                 runtime(
-                                "journal/LogReader",
+                                "replication/journal/LogReader",
                                 "VOTE_SERVED_BELOW_AN_INSTALL",
                                 "a node sends a peer a stale vote as the chosen value, although an installed snapshot"
                                         + " has superseded that vote",
                                 "wanted.fromSlot() <= silentUpTo",
                                 "wanted.fromSlot() < 0")
                         .foundBy(
-                                "runtime.journal.LogReaderTest.local_votes_for_slots_covered_by_an_installed_snapshot_are_not_served"));
+                                "runtime.replication.journal.LogReaderTest.local_votes_for_slots_covered_by_an_installed_snapshot_are_not_served"));
     }
 
     /** Bugs in the handling of a nearly full disk. */
     static List<Mutant> room() {
         return List.of(
                 runtime(
-                                "leadership/AdmissionControl",
+                                "cluster/leadership/AdmissionControl",
                                 "VALUES_TAKEN_ON_A_FULL_DISK",
                                 "a node votes for values although its disk is nearly full",
                                 "return room.isShort()\n                || ",
@@ -116,7 +116,7 @@ final class DamageMutants {
                         .foundBy(
                                 "testkit.DiskFullTest.a_follower_with_a_full_disk_accepts_no_values_and_catches_up_when_space_is_freed"),
                 runtime(
-                        "leadership/AdmissionControl",
+                        "cluster/leadership/AdmissionControl",
                         "LEADS_ON_A_FULL_DISK",
                         "a node leads although it cannot store new values",
                         "parts.driver().handle(new Input.MayLead(may));",
@@ -131,59 +131,59 @@ final class DamageMutants {
                         .foundBy(
                                 "runtime.calls.PendingProposalsTest.a_full_disk_fails_only_the_calls_that_have_not_been_sent"),
                 runtime(
-                                "journal/DiskSpaceMonitor",
+                                "replication/journal/DiskSpaceMonitor",
                                 "NO_VALUES_EVER_AGAIN",
                                 "a node does not notice that its disk has free space again",
                                 "        space = found;\n",
                                 "        space = space.isFull() ? space : found;\n")
                         .foundBy(
-                                "runtime.journal.DiskSpaceMonitorTest.each_change_of_the_disk_space_level_is_detected_once_in_both_directions"));
+                                "runtime.replication.journal.DiskSpaceMonitorTest.each_change_of_the_disk_space_level_is_detected_once_in_both_directions"));
     }
 
     /** Bugs in the check that a member still has the same data directory that its peers have recorded for it. */
     static List<Mutant> identity() {
         return List.of(
                 runtime(
-                                "peer/Handshake",
+                                "replication/peer/Handshake",
                                 "FRAMES_BEFORE_THE_PIN",
                                 "a peer's messages are processed before its storage id is durably recorded",
                                 "} else if (!known.isDurable()) {",
                                 "} else if (!known.isDurable() && known.storageId() == 0) {")
                         .foundBy(
-                                "runtime.peer.HandshakeTest.a_member_is_admitted_and_its_frames_are_accepted_once_its_storage_id_is_durable"),
+                                "runtime.replication.peer.HandshakeTest.a_member_is_admitted_and_its_frames_are_accepted_once_its_storage_id_is_durable"),
                 runtime(
-                                "peer/Handshake",
+                                "replication/peer/Handshake",
                                 "ANOTHER_STORAGE_ADMITTED",
                                 "a node that returns with a different data directory is admitted",
                                 "if (known.storageId() != member.storageId()) {",
                                 "if (member.storageId() == 0) {")
                         .foundBy(
-                                "runtime.peer.HandshakeTest.a_member_with_a_replaced_storage_is_refused_with_both_storage_ids"),
+                                "runtime.replication.peer.HandshakeTest.a_member_with_a_replaced_storage_is_refused_with_both_storage_ids"),
                 runtime(
-                                "peer/KnownStorage",
+                                "replication/peer/KnownStorage",
                                 "OLD_COPY_ADMITTED",
                                 "a node that returns with a stale copy of its data directory is admitted",
                                 "if (at < least) {",
                                 "if (at < 0) {")
                         .foundBy(
-                                "runtime.peer.HandshakeTest.a_peer_that_restarts_with_a_lower_journal_position_is_refused_as_a_stale_copy"),
+                                "runtime.replication.peer.HandshakeTest.a_peer_that_restarts_with_a_lower_journal_position_is_refused_as_a_stale_copy"),
                 runtime(
-                                "peer/BootstrapBarrier",
+                                "replication/peer/BootstrapBarrier",
                                 "FOUNDING_GATE_OPEN_AT_ONCE",
                                 "a node with a new data directory votes before the other initial members have"
                                         + " recorded its storage id",
                                 "this.done = confirmed || needed == 0;",
                                 "this.done = true;")
                         .foundBy(
-                                "runtime.peer.BootstrapBarrierTest.a_majority_of_the_other_initial_members_must_acknowledge_the_storage"),
+                                "runtime.replication.peer.BootstrapBarrierTest.a_majority_of_the_other_initial_members_must_acknowledge_the_storage"),
                 runtime(
-                                "peer/BootstrapBarrier",
+                                "replication/peer/BootstrapBarrier",
                                 "FOUNDED_BY_HALF",
                                 "a node may vote when only half of the other initial members have recorded its"
                                         + " storage id",
                                 "return others == 0 ? 0 : others / 2 + 1;",
                                 "return (others + 1) / 2;")
                         .foundBy(
-                                "runtime.peer.BootstrapBarrierTest.a_majority_of_the_other_initial_members_must_acknowledge_the_storage"));
+                                "runtime.replication.peer.BootstrapBarrierTest.a_majority_of_the_other_initial_members_must_acknowledge_the_storage"));
     }
 }

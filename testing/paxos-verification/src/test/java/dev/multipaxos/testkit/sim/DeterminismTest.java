@@ -2,6 +2,7 @@ package dev.multipaxos.testkit.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.PaxosNode;
 import dev.multipaxos.core.Replica;
 import dev.multipaxos.fixtures.Launcher;
 import dev.multipaxos.storage.FileStorage;
@@ -75,6 +76,7 @@ class DeterminismTest {
         return Stream.of(
                         Simulate.class,
                         Replica.class,
+                        PaxosNode.class,
                         FileStorage.class,
                         // Loaded by name, because this Java module has no access to the protobuf module.
                         classNamed("com.google.protobuf.CodedInputStream"),

@@ -41,13 +41,13 @@ final class EnduranceMutants {
                         .foundBy(
                                 "transport.netty.client.ServersTest.a_redirect_loop_between_two_servers_does_not_keep_the_client_from_the_third"),
                 runtime(
-                                "snapshot/SnapshotRetry",
+                                "replication/snapshot/SnapshotRetry",
                                 "RETRY_GROWS_FOR_EVER",
                                 "the backoff for reading a snapshot again doubles without limit",
                                 "PAUSE_NANOS_MAX, failures",
                                 "Long.MAX_VALUE, failures")
                         .foundBy(
-                                "runtime.snapshot.SnapshotRetryTest.an_unreadable_snapshot_is_retried_with_backoff_and_installed_once_it_can_be_read"),
+                                "runtime.replication.snapshot.SnapshotRetryTest.an_unreadable_snapshot_is_retried_with_backoff_and_installed_once_it_can_be_read"),
                 storage(
                                 "snapshot/SnapshotWriter",
                                 "LONELY_BYTE_LOST",

@@ -16,7 +16,7 @@ final class EventMutants {
     static List<Mutant> all() {
         return List.of(
                 runtime(
-                                "execution/Execution",
+                                "state/execution/Execution",
                                 "TIMER_FIRES_ONCE_MORE_WHEN_RESTORED",
                                 "a member that restores a snapshot fires its next timer immediately,"
                                         + " earlier than the other members",
@@ -29,7 +29,7 @@ final class EventMutants {
                                 """)
                         .foundBy(SIMULATED),
                 runtime(
-                                "execution/LogEvents",
+                                "state/execution/LogEvents",
                                 "TIMER_FORGOTTEN_BY_A_RESTART",
                                 "a member that has just restarted fires a due timer later than the other members",
                                 "    void fire(ApplyContext at) {\n",
@@ -45,28 +45,28 @@ final class EventMutants {
                                 """)
                         .foundBy(SIMULATED),
                 runtime(
-                                "session/Sessions",
+                                "state/session/Sessions",
                                 "SESSION_END_TOLD_BY_SOME",
                                 "a member that installs a snapshot reports all of its previous sessions as ended",
                                 "        byLastUse.clear();\n        read.values()",
                                 "        ended.addAll(ids());\n        byLastUse.clear();\n        read.values()")
                         .foundBy(SIMULATED),
                 runtime(
-                                "execution/LogEvents",
+                                "state/execution/LogEvents",
                                 "EVENTS_BEFORE_ALL_KNOW_THEM",
                                 "a member delivers timer and session events to its state machine before all members"
                                         + " support such events",
                                 "listens && levels.now().covers(FeatureLevels.EVENTS)",
                                 "listens")
                         .foundBy(
-                                "runtime.execution.LogEventsTest.timers_and_session_events_are_disabled_until_the_feature_level_is_raised"),
+                                "runtime.state.execution.LogEventsTest.timers_and_session_events_are_disabled_until_the_feature_level_is_raised"),
                 runtime(
-                                "clock/LogClock",
+                                "state/clock/LogClock",
                                 "TIMER_WAITS_FOR_A_COMMAND",
                                 "timers do not fire until a command is proposed",
                                 "return timer <= now()",
                                 "return timer < 0")
-                        .foundBy("runtime.clock.LogClockTest"
+                        .foundBy("runtime.state.clock.LogClockTest"
                                 + ".a_due_timer_triggers_a_batch_and_is_retried_after_one_second"));
     }
 }

@@ -28,14 +28,14 @@ final class FlowMutants {
                                 "responseTicks = ticks + new java.util.Random(System.nanoTime()).nextInt(8);")
                         .foundBy(LINKS + "a_seed_determines_a_run_although_timeouts_follow_measurements"),
                 Mutant.runtime(
-                                "peer/LinkState",
+                                "replication/peer/LinkState",
                                 "SILENT_LOSS_IS_PERMANENT",
                                 "a value is sent again only if its connection was replaced",
                                 "return (!isLong || longFrames.isAcknowledgedSince(dueNanos)) && shortOnesSettled;",
                                 "return false;")
                         .foundBy(FAULTS + "commands_succeed_although_frames_are_lost_silently"),
                 Mutant.runtime(
-                                "peer/LinkState",
+                                "replication/peer/LinkState",
                                 "DELAY_COUNTS_AS_LOSS",
                                 "a value is sent again while its first copy is still in transit",
                                 "return (!isLong || longFrames.isAcknowledgedSince(dueNanos)) && shortOnesSettled;",
@@ -74,42 +74,42 @@ final class FlowMutants {
     static List<Mutant> fitness() {
         return List.of(
                 Mutant.runtime(
-                                "leadership/LeaderFitness",
+                                "cluster/leadership/LeaderFitness",
                                 "SLOWNESS_IS_ABSOLUTE",
                                 "a slow leader leaves although the other members are just as slow",
                                 "case APPLY_SLOW -> FitnessRules.appliesSlower(own, other);",
                                 "case APPLY_SLOW -> own.apply().isHeavy();")
                         .foundBy(MEMBERS + "the_leader_stays_when_all_members_are_equally_slow"),
                 Mutant.runtime(
-                                "leadership/LeaderFitness",
+                                "cluster/leadership/LeaderFitness",
                                 "EXPENSIVE_COMMAND_IS_HANG",
                                 "a leader leaves during a command that takes just as long on every member",
                                 "overtakenNanos >= 2 * rules.periodNanos() && rules.applyHangs(own, other)",
                                 "rules.hangs(own)")
                         .foundBy(MEMBERS + "the_leader_stays_during_one_expensive_command"),
                 Mutant.runtime(
-                                "leadership/AdmissionControl",
+                                "cluster/leadership/AdmissionControl",
                                 "UNFIT_NEVER_LEADS",
                                 "a member whose state machine hangs does not lead even if no other member can",
                                 "boolean may = !isWitness &&",
                                 "boolean may = parts.fitness().stallNanos() < hangNanos && !isWitness &&")
                         .foundBy(MEMBERS + "an_unfit_member_leads_when_no_other_can"),
                 Mutant.runtime(
-                                "leadership/TransferRateLimit",
+                                "cluster/leadership/TransferRateLimit",
                                 "TRANSFERS_UNLIMITED",
                                 "the leadership moves as often as another member looks better",
                                 "count == 0 || nowNanos - lastNanos >= pauseNanos()",
                                 "true")
                         .foundBy(MEMBERS + "leadership_does_not_chase_a_slowness_that_keeps_moving"),
                 Mutant.runtime(
-                                "execution/ApplyStall",
+                                "state/execution/ApplyStall",
                                 "HEALTH_NEEDS_APPLY_THREAD",
                                 "the apply thread measures its own stall, so health misses a hang",
                                 "long nanos = nowNanos - (",
                                 "long nanos = progress - (")
                         .foundBy(HEALTH),
                 Mutant.runtime(
-                                "node/NodeLoop",
+                                "node/NodeAssembly",
                                 "HEALTH_LOG_NEEDS_APPLY_THREAD",
                                 "the health log gets its data from the apply thread, so a hang is not logged",
                                 "() -> group.status().health()",
@@ -125,7 +125,7 @@ final class FlowMutants {
                                 """)
                         .foundBy(HEALTH),
                 Mutant.runtime(
-                                "monitoring/HealthLog",
+                                "base/monitoring/HealthLog",
                                 "HEALTH_LOG_NEEDS_LOOP",
                                 "only the event loop writes the health log, so a disk that blocks it is not logged",
                                 ".expiryTimer(",

@@ -16,14 +16,14 @@ final class ForeignStateMutants {
     static List<Mutant> all() {
         return List.of(
                 runtime(
-                                "startup/StoreCheck",
+                                "cluster/startup/StoreCheck",
                                 "STORE_OF_OTHER_DIRECTORY",
                                 "a node starts with a store that belongs to another data directory of the same cluster",
                                 "binding.storageId() != storageId || ",
                                 "")
                         .foundBy("testkit.sim.ForeignStateTest.no_node_starts_on_a_foreign_store"),
                 runtime(
-                                "startup/StoreCheck",
+                                "cluster/startup/StoreCheck",
                                 "UNBOUND_STORE_JOINS",
                                 "a node with an empty data directory starts with a store that has data of unknown"
                                         + " origin",
@@ -31,14 +31,14 @@ final class ForeignStateMutants {
                                 "kind == Kind.UNBOUND && !hasLog && mayBootstrap")
                         .foundBy("testkit.sim.ForeignStateTest.no_node_starts_on_a_foreign_store"),
                 runtime(
-                                "peer/Handshake",
+                                "replication/peer/Handshake",
                                 "INSTANCE_NOT_COMPARED",
                                 "a peer from another cluster with the same bootstrap configuration is admitted",
                                 "InstanceId.differ(member.instanceId(), instanceId())",
                                 "InstanceId.differ(instanceId(), instanceId())")
                         .foundBy("testkit.sim.ForeignStateTest.no_node_admits_a_foreign_directory"),
                 runtime(
-                                "execution/CapturedState",
+                                "state/execution/CapturedState",
                                 "INSTANCE_NOT_IN_SNAPSHOT",
                                 "a snapshot omits the instance id, the random number that distinguishes clusters with"
                                         + " the same bootstrap configuration",
@@ -46,7 +46,7 @@ final class ForeignStateMutants {
                                 "members, 0, metadata)")
                         .foundBy("testkit.sim.ForeignStateTest.no_node_admits_a_foreign_directory"),
                 runtime(
-                                "startup/StateSources",
+                                "cluster/startup/StateSources",
                                 "PROGRESS_OF_NON_MEMBER",
                                 "a member trusts the commit index of a joining node, which may come from another"
                                         + " cluster",
@@ -55,7 +55,7 @@ final class ForeignStateMutants {
                         .foundBy(
                                 "testkit.sim.ForeignStateTest.no_node_accepts_progress_or_state_from_a_joining_node_of_another_cluster"),
                 runtime(
-                                "startup/StateSources",
+                                "cluster/startup/StateSources",
                                 "LOG_OF_NON_MEMBER",
                                 "a member accepts log entries from a joining node, which may come from another cluster",
                                 "!(message instanceof Message.CatchUpReply) && ",
@@ -71,7 +71,7 @@ final class ForeignStateMutants {
                         .foundBy(
                                 "testkit.sim.ForeignStateTest.no_node_accepts_progress_or_state_from_a_joining_node_of_another_cluster"),
                 runtime(
-                                "startup/StorageRecovery",
+                                "cluster/startup/StorageRecovery",
                                 "RESTART_POINT_RENEWED",
                                 "every start advances the journal position that a node reports to peers. After many"
                                         + " failed starts, a stale disk looks current",

@@ -7,7 +7,7 @@ import dev.multipaxos.Retention;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.runtime.host.journal.SharedJournal;
-import dev.multipaxos.runtime.snapshot.Throttle;
+import dev.multipaxos.runtime.replication.snapshot.Throttle;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.wire.stored.RecordCodec;

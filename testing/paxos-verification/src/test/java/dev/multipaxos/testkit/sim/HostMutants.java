@@ -96,7 +96,7 @@ final class HostMutants {
                                 "true")
                         .foundBy(CATALOG + "a_retired_host_keeps_its_replica_until_the_new_replica_has_taken_over"),
                 Mutant.runtime(
-                                "membership/MemberChanges",
+                                "cluster/membership/MemberChanges",
                                 "JOIN_WAITS_FOR_THE_DEAD",
                                 "no host can join until the catalog's leader has had contact with every initial host,"
                                         + " even a dead one",
@@ -113,7 +113,7 @@ final class HostMutants {
                         .foundBy(CATALOG
                                 + "a_call_that_waits_for_a_removed_group_reaches_the_new_group_with_the_same_name"),
                 Mutant.runtime(
-                                "snapshot/SnapshotReceiver",
+                                "replication/snapshot/SnapshotReceiver",
                                 "CATALOG_FETCHED_LATE",
                                 "a lagging host waits a second before it fetches a snapshot of the catalog, even if"
                                         + " the snapshot is small",
@@ -135,7 +135,7 @@ final class HostMutants {
     static List<Mutant> rest() {
         return List.of(
                 Mutant.runtime(
-                                "peer/FeatureLevelUpgrade",
+                                "replication/peer/FeatureLevelUpgrade",
                                 "TIMERS_WAIT_FOR_ALL_HOSTS",
                                 "the timers of a new group do not fire while one of its hosts is offline",
                                 ": ofOffline(other, known);",

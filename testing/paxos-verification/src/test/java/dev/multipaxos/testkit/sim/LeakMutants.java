@@ -39,7 +39,7 @@ final class LeakMutants {
                         "leave(pieces.checked(), bytes)",
                         "leave(pieces.checked(), 0)"),
                 runtime(
-                        "calls/ClientService",
+                        "calls/RemoteClients",
                         "CLOSED_CLIENT_KEPT",
                         "a disconnected client stays in the table of clients",
                         "clients.remove(connection);",
@@ -103,13 +103,13 @@ final class LeakMutants {
                         "bySession.remove(session);\n            connection",
                         "connection"),
                 runtime(
-                        "execution/Applier",
+                        "state/execution/Applier",
                         "APPLY_BACKLOG_CREEPS",
                         "when a slot is executed, the count of bytes that await execution stays too high",
                         "-(value.bytes() + SLOT_OVERHEAD_BYTES)",
                         "-value.bytes()"),
                 runtime(
-                        "loop/RequestBudget",
+                        "base/loop/RequestBudget",
                         "REFUSED_CALL_IS_COUNTED",
                         "a call that is rejected for overload still counts against the request budget",
                         "COUNT.addAndGet(this, -calls);\n            return",
@@ -134,13 +134,13 @@ final class LeakMutants {
                         "inFlightBytes -= log.value(slot).bytes();",
                         "inFlightBytes -= log.value(slot).bytes() - 1;"),
                 runtime(
-                                "snapshot/SnapshotSender",
+                                "replication/snapshot/SnapshotSender",
                                 "RECEIVER_NEVER_GIVEN_UP",
                                 "after sending a snapshot, a node keeps the subsequent log for the receiver forever,"
                                         + " even if the receiver falls silent",
                                 silent,
                                 silent + " && !sending.done")
                         .foundBy(
-                                "runtime.snapshot.SnapshotTransferTest.the_log_after_a_snapshot_is_kept_until_the_receiver_has_fetched_that_log_or_timed_out"));
+                                "runtime.replication.snapshot.SnapshotTransferTest.the_log_after_a_snapshot_is_kept_until_the_receiver_has_fetched_that_log_or_timed_out"));
     }
 }

@@ -67,31 +67,31 @@ final class LeaseMutants {
                         "return now < awaitedUntil || isGrantedToAnother(candidate);",
                         "return isGrantedToAnother(candidate);"),
                 runtime(
-                                "journal/JournalMetadata",
+                                "replication/journal/JournalMetadata",
                                 "LEASE_LIMIT_TRIMMED_AWAY",
                                 "journal truncation loses the record that leases were granted",
                                 "notes.add(new LeaseLimit(leaseNanosMax));",
                                 "")
-                        .foundBy("runtime.journal.JournalWriterTest"
+                        .foundBy("runtime.replication.journal.JournalWriterTest"
                                 + ".journal_metadata_is_appended_again_so_that_it_survives_a_trim"),
                 runtime(
-                                "clock/LeaseClock",
+                                "state/clock/LeaseClock",
                                 "LEASE_LIMIT_LOWERED_EARLY",
                                 "a node records a shorter lease duration in its journal while longer leases that it"
                                         + " granted are still valid",
                                 "if (noted || (awaited == 0 && grantNanos == 0) || now < awaited) {",
                                 "if (noted || (awaited == 0 && grantNanos == 0)) {")
                         .foundBy(
-                                "runtime.clock.LeaseClockTest.a_shorter_or_zero_lease_limit_is_recorded_only_after_the_longer_leases_have_expired"),
+                                "runtime.state.clock.LeaseClockTest.a_shorter_or_zero_lease_limit_is_recorded_only_after_the_longer_leases_have_expired"),
                 runtime(
-                                "clock/LeaseClock",
+                                "state/clock/LeaseClock",
                                 "LEASE_LIMIT_IGNORED",
                                 "a restarted member must wait until the leases that it granted expire. It uses the"
                                         + " configured duration, although its journal records a longer one",
                                 "awaited = Math.max(grantNanos, recordedNanos);",
                                 "awaited = grantNanos;")
                         .foundBy(
-                                "runtime.clock.LeaseClockTest.a_shorter_or_zero_lease_limit_is_recorded_only_after_the_longer_leases_have_expired"),
+                                "runtime.state.clock.LeaseClockTest.a_shorter_or_zero_lease_limit_is_recorded_only_after_the_longer_leases_have_expired"),
                 core(
                                 "Lease",
                                 "RELEASE_OF_ANOTHER_BALLOT",

@@ -15,41 +15,41 @@ final class LevelMutants {
     static List<Mutant> all() {
         return List.of(
                 runtime(
-                                "peer/FeatureLevelUpgrade",
+                                "replication/peer/FeatureLevelUpgrade",
                                 "RAISED_WITHOUT_ASKING",
                                 "a leader assumes that all members support its own feature levels",
                                 "common = common.common(theirs);",
                                 "")
                         .foundBy(
-                                "runtime.peer.FeatureLevelUpgradeTest.the_version_is_raised_to_the_highest_that_all_members_support_once_all_are_connected"),
+                                "runtime.replication.peer.FeatureLevelUpgradeTest.the_version_is_raised_to_the_highest_that_all_members_support_once_all_are_connected"),
                 runtime(
-                        "execution/Execution",
+                        "state/execution/Execution",
                         "VERSION_NOT_IN_SNAPSHOT",
                         "a snapshot does not record the agreed feature levels",
                         "levels.now(), members.changed()",
                         "FeatureLevels.NONE, members.changed()"),
                 runtime(
-                        "execution/ClusterFeatureLevels",
+                        "state/execution/ClusterFeatureLevels",
                         "VERSION_OF_ITS_OWN",
                         "a member executes a command with its own application version instead of the version that the"
                                 + " members agreed on",
                         "        return agreed;\n",
                         "        return own;\n"),
                 runtime(
-                                "execution/ClusterFeatureLevels",
+                                "state/execution/ClusterFeatureLevels",
                                 "LEVELS_FALL",
                                 "when two leaders each propose new feature levels, the later proposal wins even if it"
                                         + " lowers the levels",
                                 "agreed = agreed.raisedTo(levels);",
                                 "agreed = levels;")
-                        .foundBy("runtime.execution.ClusterFeatureLevelsTest.feature_levels_never_decrease"),
+                        .foundBy("runtime.state.execution.ClusterFeatureLevelsTest.feature_levels_never_decrease"),
                 runtime(
-                                "peer/Handshake",
+                                "replication/peer/Handshake",
                                 "WHO_CANNOT_READ_IS_LET_IN",
                                 "a member is admitted although it does not support the cluster's feature levels",
                                 "return member.levels().covers(required)",
                                 "return member.levels().level() >= 0")
                         .foundBy(
-                                "runtime.peer.HandshakeTest.a_peer_below_the_cluster_feature_level_is_refused_and_the_error_states_the_required_version"));
+                                "runtime.replication.peer.HandshakeTest.a_peer_below_the_cluster_feature_level_is_refused_and_the_error_states_the_required_version"));
     }
 }

@@ -3,7 +3,7 @@ package dev.multipaxos.testkit.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.Consistency;
-import dev.multipaxos.runtime.session.SessionRules;
+import dev.multipaxos.runtime.state.session.SessionRules;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -234,35 +234,35 @@ final class MemberMutants {
                         .foundBy(
                                 "core.ReconfigurationTest.a_sole_member_must_lead_until_the_change_that_adds_members_is_settled"),
                 runtime(
-                                "snapshot/SnapshotSender",
+                                "replication/snapshot/SnapshotSender",
                                 "TRANSFER_NEVER_ENDS",
                                 "a snapshot transfer never ends if the receiver catches up from another member's log"
                                         + " instead",
                                 "fromSlot - 1);\n            giveUp(sending);",
                                 "fromSlot - 1);\n            sending.close();")
                         .foundBy(
-                                "runtime.snapshot.SnapshotTransferTest.a_transfer_ends_when_its_receiver_catches_up_from_the_log_instead"));
+                                "runtime.replication.snapshot.SnapshotTransferTest.a_transfer_ends_when_its_receiver_catches_up_from_the_log_instead"));
     }
 
     /** Bugs in the handshake, which decides whether a node is admitted and which storage id the node must have. */
     static List<Mutant> handshakes() {
         return List.of(
                 runtime(
-                                "peer/Handshake",
+                                "replication/peer/Handshake",
                                 "STRANGERS_REFUSED",
                                 "a new member is rejected by the members that were offline when it was added",
                                 "} else if (member.from() == identity.node()) {",
                                 "} else if (member.from() == identity.node() || !members.isMember(member.from())) {")
-                        .foundBy("runtime.peer.HandshakeTest.a_non_member_is_admitted"),
+                        .foundBy("runtime.replication.peer.HandshakeTest.a_non_member_is_admitted"),
                 runtime(
-                                "peer/Handshake",
+                                "replication/peer/Handshake",
                                 "PIN_BEATS_THE_LOG",
                                 "a member trusts the first storage id that it saw for a node, even if the log records"
                                         + " another",
                                 "boolean pinned = identity.isInitialMember(node) && members.storage(node) == 0;",
                                 "boolean pinned = true;")
                         .foundBy(
-                                "runtime.peer.HandshakeTest.the_membership_in_the_log_determines_storage_ids_and_removed_members"),
+                                "runtime.replication.peer.HandshakeTest.the_membership_in_the_log_determines_storage_ids_and_removed_members"),
                 core(
                                 "Members",
                                 "PINNED_TWIN_IS_NAMED",
@@ -278,13 +278,13 @@ final class MemberMutants {
     static List<Mutant> restarts() {
         return List.of(
                 runtime(
-                                "execution/ChosenMembers",
+                                "state/execution/ChosenMembers",
                                 "OWN_STORE_FORGETS_CONFIGURATION",
                                 "the store of a durable state machine does not record the configuration",
                                 "if (stored.equals(register)) {",
                                 "if (true) {")
                         .foundBy(
-                                "runtime.execution.ChosenMembersTest.a_durable_state_machine_keeps_the_membership_across_a_restart"),
+                                "runtime.state.execution.ChosenMembersTest.a_durable_state_machine_keeps_the_membership_across_a_restart"),
                 core(
                                 "Replay",
                                 "PREFIX_WITH_LOST_VALUES_GOVERNS",
@@ -295,35 +295,36 @@ final class MemberMutants {
                         .foundBy(
                                 "core.DecidersTest.a_node_that_has_lost_a_chosen_membership_change_does_not_become_leader"),
                 runtime(
-                                "journal/JournalMetadata",
+                                "replication/journal/JournalMetadata",
                                 "REGISTER_TRIMMED_AWAY",
                                 "journal truncation loses the members' addresses, so a node without its"
                                         + " snapshot contacts removed members",
                                 "if (contacts != null) {",
                                 "if (false) {")
-                        .foundBy("runtime.journal.JournalMetadataTest.member_addresses_are_rewritten_at_a_trim"));
+                        .foundBy(
+                                "runtime.replication.journal.JournalMetadataTest.member_addresses_are_rewritten_at_a_trim"));
     }
 
     /** Bugs in how a leader handles a request for a membership change. */
     static List<Mutant> changeRequests() {
         return List.of(
                 runtime(
-                                "peer/Handshake",
+                                "replication/peer/Handshake",
                                 "OLD_LIBRARY_ADMITTED",
                                 "a member whose library is too old is admitted",
                                 "member.levels().peerProblem() != null",
                                 "member.from() < 0")
                         .foundBy(
-                                "runtime.peer.HandshakeTest.a_library_that_is_too_old_is_refused_with_advice_although_the_cluster_requires_nothing"),
+                                "runtime.replication.peer.HandshakeTest.a_library_that_is_too_old_is_refused_with_advice_although_the_cluster_requires_nothing"),
                 runtime(
-                                "membership/MemberChanges",
+                                "cluster/membership/MemberChanges",
                                 "RETRY_IS_SUPERSEDED",
                                 "a retried membership change is rejected although the first attempt succeeded",
                                 "if (slot != 0) {",
                                 "if (false) {")
-                        .foundBy("testkit.ClientServiceTest.retrying_a_completed_membership_change_succeeds"),
+                        .foundBy("testkit.RemoteClientsTest.retrying_a_completed_membership_change_succeeds"),
                 runtime(
-                                "membership/MemberChanges",
+                                "cluster/membership/MemberChanges",
                                 "SOLE_FOUNDER_GROWS",
                                 "a single-member cluster adds members while its node still has bootstrap settings. A"
                                         + " restart on an empty disk would then create a second cluster",

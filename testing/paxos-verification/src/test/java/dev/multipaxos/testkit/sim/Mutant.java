@@ -24,11 +24,11 @@ import org.jspecify.annotations.Nullable;
 record Mutant(String name, String breaks, String file, String original, String replacement, String test, String pending)
         implements Plant {
 
-    private static final String CORE = "paxos-core/src/main/java/dev/multipaxos/core/";
+    private static final String CORE = "paxos-core/protocol/src/main/java/dev/multipaxos/core/";
 
     /** Creates a bug in {@code dev.multipaxos}. */
     static Mutant api(String type, String name, String breaks, String original, String replacement) {
-        return in("paxos-core/src/main/java/dev/multipaxos/", type, name, breaks, original, replacement);
+        return in("paxos-core/node/src/main/java/dev/multipaxos/", type, name, breaks, original, replacement);
     }
 
     /** Creates a bug in {@code dev.multipaxos.core}. */
@@ -36,19 +36,25 @@ record Mutant(String name, String breaks, String file, String original, String r
         return in(CORE, type, name, breaks, original, replacement);
     }
 
+    /** Creates a bug in {@code dev.multipaxos.driver}. */
+    static Mutant driver(String type, String name, String breaks, String original, String replacement) {
+        return in(
+                "paxos-core/protocol/src/main/java/dev/multipaxos/driver/", type, name, breaks, original, replacement);
+    }
+
     /** Creates a bug in {@code dev.multipaxos.runtime}. */
     static Mutant runtime(String type, String name, String breaks, String original, String replacement) {
-        return in("paxos-core/src/main/java/dev/multipaxos/runtime/", type, name, breaks, original, replacement);
+        return in("paxos-core/node/src/main/java/dev/multipaxos/runtime/", type, name, breaks, original, replacement);
     }
 
     /** Creates a bug in {@code dev.multipaxos.sender}. */
     static Mutant sender(String type, String name, String breaks, String original, String replacement) {
-        return in("paxos-core/src/main/java/dev/multipaxos/sender/", type, name, breaks, original, replacement);
+        return in("paxos-core/node/src/main/java/dev/multipaxos/sender/", type, name, breaks, original, replacement);
     }
 
     /** Creates a bug in {@code dev.multipaxos.wire}. */
     static Mutant wire(String type, String name, String breaks, String original, String replacement) {
-        return in("paxos-core/src/main/java/dev/multipaxos/wire/", type, name, breaks, original, replacement);
+        return in("paxos-core/node/src/main/java/dev/multipaxos/wire/", type, name, breaks, original, replacement);
     }
 
     /** Creates a bug in {@code dev.multipaxos.storage}. */

@@ -18,8 +18,12 @@ import org.jspecify.annotations.Nullable;
 final class MutantLoader extends ClassLoader {
 
     private static final String OURS = "dev.multipaxos.";
-    private static final List<String> MODULES =
-            List.of("paxos-core", "paxos-storage", "paxos-transport-netty", "extensions/paxos-ranges");
+    private static final List<String> MODULES = List.of(
+            "paxos-core/protocol",
+            "paxos-core/node",
+            "paxos-storage",
+            "paxos-transport-netty",
+            "extensions/paxos-ranges");
 
     // Hundreds of loaders define the same classes, so each class file is located and read only once.
     private static final Map<String, byte[]> ORIGINALS = new ConcurrentHashMap<>();

@@ -1,6 +1,6 @@
 package dev.multipaxos.testkit.sim;
 
-import static dev.multipaxos.testkit.sim.Mutant.runtime;
+import static dev.multipaxos.testkit.sim.Mutant.driver;
 import static dev.multipaxos.testkit.sim.Mutant.storage;
 import static dev.multipaxos.testkit.sim.Mutant.wire;
 
@@ -18,26 +18,26 @@ final class OuterMutants {
     static List<Mutant> gate() {
         String binding = "message instanceof Message.Binding && waits";
         return List.of(
-                runtime(
-                        "loop/Driver",
+                driver(
+                        "Driver",
                         "GATE_LETS_PROMISES_THROUGH",
                         "a promise is sent before it is durable",
                         binding,
                         binding + " && !(message instanceof Message.Promise)"),
-                runtime(
-                        "loop/Driver",
+                driver(
+                        "Driver",
                         "GATE_LETS_PREPARES_THROUGH",
                         "a prepare is sent before its ballot is durable",
                         binding,
                         binding + " && !(message instanceof Message.Prepare)"),
-                runtime(
-                        "loop/Driver",
+                driver(
+                        "Driver",
                         "GATE_LETS_OWN_VOTES_THROUGH",
                         "a node's messages to itself are delivered before their records are durable",
                         binding,
                         binding + " && to != self"),
-                runtime(
-                        "loop/Driver",
+                driver(
+                        "Driver",
                         "GATE_OPENS_ONE_RECORD_EARLY",
                         "a message is sent one journal record too early, before its own record is durable",
                         "parked.getFirst().ticket() <= durable",

@@ -17,7 +17,7 @@ final class PendingMutants {
     static List<Mutant> all() {
         return List.of(
                 runtime(
-                                "startup/JournalAtStart",
+                                "cluster/startup/JournalAtStart",
                                 "RESTART_SKIPS_INSTALLED",
                                 "a restart skips the record of an installed snapshot that its state lacks",
                                 "|| snapshot.slot() <= beginSlot;",

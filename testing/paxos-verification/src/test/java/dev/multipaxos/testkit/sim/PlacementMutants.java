@@ -118,7 +118,7 @@ final class PlacementMutants {
                         .foundBy(RULES
                                 + "a_host_with_state_machines_cannot_become_a_witness_but_the_reverse_is_allowed"),
                 Mutant.runtime(
-                                "snapshot/SnapshotSender",
+                                "replication/snapshot/SnapshotSender",
                                 "WITNESS_HOST_KEEPS_THE_LOG",
                                 "a group with a durable state machine takes no snapshot for its witness, whose journal"
                                         + " then grows without bound",

@@ -7,7 +7,7 @@ import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Quorums;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Value;
-import dev.multipaxos.runtime.loop.Driver;
+import dev.multipaxos.driver.Driver;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.ForwardingStorage;
 import dev.multipaxos.spi.StorageException;

@@ -15,21 +15,23 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ReplayInvariantsTest {
 
     private static final Mutant FORMATS_MIXED_IN_REPLAY =
-            bug("startup/ReplayCheck", "stored.format() == begin.format() && ", "");
+            bug("cluster/startup/ReplayCheck", "stored.format() == begin.format() && ", "");
     private static final Mutant DIGESTS_ALL_DIFFER =
-            bug("execution/DigestAccumulator", "resultsDigest + slot + hash", "resultsDigest + hashCode()");
-    private static final Mutant JAVA_VERSION_IGNORED = bug("group/GroupStart", "wiring.javaVersion()", "25");
-    private static final Mutant EARLIER_SLOTS_DROPPED = bug("execution/RunningChecksum", "hash += ", "hash = ");
+            bug("state/execution/DigestAccumulator", "resultsDigest + slot + hash", "resultsDigest + hashCode()");
+    private static final Mutant JAVA_VERSION_IGNORED = bug("group/GroupOpener", "wiring.javaVersion()", "25");
+    private static final Mutant EARLIER_SLOTS_DROPPED = bug("state/execution/RunningChecksum", "hash += ", "hash = ");
     private static final Mutant SNAPSHOT_WITH_EMPTY_SUM = bug(
-            "execution/RunningChecksum",
+            "state/execution/RunningChecksum",
             "at(slot).appendTo(",
             "new ResponseChecksum(format, run, build, from, slot, 0).appendTo(");
-    private static final Mutant CHECKSUM_READ_LATE =
-            bug("journal/JournalWriter", "takeIfNew(checksum), promised)", "takeIfNew(responses.get()), promised)");
+    private static final Mutant CHECKSUM_READ_LATE = bug(
+            "replication/journal/JournalWriter",
+            "takeIfNew(checksum), promised)",
+            "takeIfNew(responses.get()), promised)");
     private static final Mutant LAST_CHECKSUM_OMITTED =
-            bug("journal/StorageShutdown", "writer.finishResponses()", "false");
+            bug("replication/journal/StorageShutdown", "writer.finishResponses()", "false");
     private static final Mutant LOG_FROM_FIRST_SLOT =
-            bug("group/PeerMessageDispatcher", "parts.snapshots().hasVerified()", "false");
+            bug("group/PeerMessageDispatcher", "parts.snapshot().snapshots.hasVerified()", "false");
 
     private static Mutant bug(String type, String original, String replacement) {
         return Mutant.runtime(type, type + ": " + original, "", original, replacement);

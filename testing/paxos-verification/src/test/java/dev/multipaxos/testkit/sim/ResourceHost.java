@@ -8,7 +8,7 @@ import dev.multipaxos.HostListener;
 import dev.multipaxos.NodeHealth;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Replica;
-import dev.multipaxos.runtime.config.MemberOptions;
+import dev.multipaxos.runtime.base.config.MemberOptions;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.HostRuntime;
 import dev.multipaxos.runtime.host.HostSettings;

@@ -9,7 +9,7 @@ import dev.multipaxos.ChangeFeed.Position;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Members;
 import dev.multipaxos.runtime.group.GroupRuntime;
-import dev.multipaxos.runtime.journal.JournalWriter;
+import dev.multipaxos.runtime.replication.journal.JournalWriter;
 import dev.multipaxos.storage.disk.DiskFile;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -21,7 +21,7 @@ final class RuntimeMutants {
     /** Bugs that appear when the event loop itself calls fsync on the journal. */
     static List<Mutant> loop() {
         return List.of(runtime(
-                "journal/JournalJob",
+                "replication/journal/JournalJob",
                 "LOOP_FORCES_LATE",
                 "when the event loop itself calls fsync, it sends the waiting messages before the fsync instead of"
                         + " after it",
@@ -33,96 +33,96 @@ final class RuntimeMutants {
     static List<Mutant> sessions() {
         return List.of(
                 runtime(
-                        "execution/Execution",
+                        "state/execution/Execution",
                         "ANSWERS_NOT_REMEMBERED",
                         "a duplicate command is executed again",
                         "sessions.putResult(command.session(), command.sequence(), result);",
                         ""),
                 runtime(
-                        "session/Sessions",
+                        "state/session/Sessions",
                         "FLOOR_IGNORED",
                         "a duplicate command is executed again if it arrives after the session has discarded the"
                                 + " original's result",
                         "if (sequence < session.floor) {",
                         "if (sequence < 0) {"),
                 runtime(
-                        "session/Sessions",
+                        "state/session/Sessions",
                         "WINDOW_IGNORED",
                         "a session executes a command whose sequence number is too far ahead of the oldest stored"
                                 + " result",
                         "if (sequence - session.floor >= window) {",
                         "if (sequence - session.floor == Long.MAX_VALUE) {"),
                 runtime(
-                        "session/Sessions",
+                        "state/session/Sessions",
                         "LOG_TIME_FALLS",
                         "log time goes backwards when a batch has a lower timestamp than an earlier batch",
                         "logTimeMillis = Math.max(logTimeMillis, stampMillis);",
                         "logTimeMillis = stampMillis;"),
                 runtime(
-                        "execution/Execution",
+                        "state/execution/Execution",
                         "LOG_TIME_OF_ITS_OWN",
                         "a node uses its own clock as log time",
                         "sessions.beginBatch(slot, chosen.stampMillis());",
                         "sessions.beginBatch(slot, System.currentTimeMillis());"),
                 runtime(
-                        "execution/Execution",
+                        "state/execution/Execution",
                         "SESSION_EXPIRES_IN_USE",
                         "sessions are checked for expiry before a batch's commands renew them, so a session in use can"
                                 + " expire",
                         "sessions.touch(command.session());",
                         ""),
                 runtime(
-                        "execution/Execution",
+                        "state/execution/Execution",
                         "SESSIONS_NEVER_EXPIRE",
                         "idle sessions never expire",
                         "        sessions.expire();\n",
                         ""),
                 runtime(
-                        "session/Sessions",
+                        "state/session/Sessions",
                         "SESSION_EXPIRES_EARLY",
                         "a session expires when its timeout is reached instead of when it is exceeded",
                         "<= timeoutMillis) {",
                         "< timeoutMillis) {"),
                 runtime(
-                        "session/Sessions",
+                        "state/session/Sessions",
                         "ONE_SESSION_TOO_MANY",
                         "the session table holds one session more than its limit",
                         "if (byLastUse.size() >= sessionsMax) {",
                         "if (byLastUse.size() > sessionsMax) {"),
                 runtime(
-                        "session/SessionsByUse",
+                        "state/session/SessionsByUse",
                         "WRONG_SESSION_GOES",
                         "a full session table evicts the oldest session instead of the least recently used",
                         "            unlink(found);\n            link(found);\n",
                         ""),
                 runtime(
-                        "session/Sessions",
+                        "state/session/Sessions",
                         "ANSWERS_WITHOUT_BOUND",
                         "the results that sessions keep for retried commands are not limited in total size",
                         "while (resultBytes > resultBytesMax) {",
                         "while (resultBytes > Long.MAX_VALUE - 1) {"),
                 runtime(
-                        "session/Sessions",
+                        "state/session/Sessions",
                         "SMALL_SESSION_GOES",
                         "when the sessions' stored results exceed the size limit, the smallest session is evicted"
                                 + " instead of the largest",
                         "byLastUse.stream().max(byBytes())",
                         "byLastUse.stream().min(byBytes())"),
                 runtime(
-                        "session/Session",
+                        "state/session/Session",
                         "ANSWERS_BELOW_THE_FLOOR_KEPT",
                         "a session keeps a result that it should discard, and later returns that result for a different"
                                 + " command",
                         "                results[index(sequence)] = null;\n",
                         ""),
                 runtime(
-                        "session/Session",
+                        "state/session/Session",
                         "ANSWERS_LOST_IN_GROWING",
                         "a session loses its stored results when its result buffer grows",
                         "grown[(int) (sequence & (capacity - 1))] = results[index(sequence)];",
                         ""),
                 runtime(
-                        "execution/Execution",
+                        "state/execution/Execution",
                         "BATCH_BACKWARDS",
                         "the commands of a batch are executed in reverse order",
                         "return new CommandReader(chosen.commands());",
@@ -130,13 +130,13 @@ final class RuntimeMutants {
                                 + " dev.multipaxos.wire.Commands.forEach(chosen.commands(), each -> backwards.add(0, each));"
                                 + " return new CommandReader(dev.multipaxos.wire.Commands.encode(backwards));"),
                 runtime(
-                        "clock/LogClock",
+                        "state/clock/LogClock",
                         "STAMP_NOT_HELD_BACK",
                         "log time follows a wall clock that jumps ahead",
                         "Math.min(wall, time + NEAR_MILLIS)",
                         "wall"),
                 runtime(
-                                "clock/SessionGrace",
+                                "state/clock/SessionGrace",
                                 "OUTAGE_COUNTS_AGAINST_SESSIONS",
                                 "a new leader counts the time without a leader towards the session timeout",
                                 "if (!ids.isEmpty()) {",
@@ -144,7 +144,7 @@ final class RuntimeMutants {
                         .foundBy(
                                 "runtime.calls.SessionGraceTest.one_batch_renews_the_sessions_after_an_outage_of_any_length"),
                 runtime(
-                                "session/Sessions",
+                                "state/session/Sessions",
                                 "DEAD_SESSION_RENEWED_AT_EVERY_ELECTION",
                                 "repeated elections keep the session of a dead client open",
                                 "session.silentMillis + (logTimeMillis",
@@ -253,7 +253,7 @@ final class RuntimeMutants {
                         "        waiting.removeIf(read -> over(read, nowNanos, false));\n",
                         ""),
                 runtime(
-                        "execution/Applier",
+                        "state/execution/Applier",
                         "READ_ONE_SLOT_EARLY",
                         "a read runs when the state machine is still one slot short of the read index",
                         "if (slot <= apply.executed) {",

@@ -3,7 +3,7 @@ package dev.multipaxos.testkit.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.NodeStatus;
-import dev.multipaxos.runtime.snapshot.Snapshots;
+import dev.multipaxos.runtime.replication.snapshot.Snapshots;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

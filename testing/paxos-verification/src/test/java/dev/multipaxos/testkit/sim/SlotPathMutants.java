@@ -98,7 +98,7 @@ final class SlotPathMutants {
                                 "if (false)")
                         .foundBy(TEST + "a_command_of_a_steady_group_fails_at_its_deadline"),
                 Mutant.runtime(
-                                "leadership/LeadershipTransfers",
+                                "cluster/leadership/LeadershipTransfers",
                                 "TRANSFER_WAITS_FOR_CALM",
                                 "a leadership transfer makes no progress while its group is busy",
                                 "timer.at(deadlines.nowNanos());",

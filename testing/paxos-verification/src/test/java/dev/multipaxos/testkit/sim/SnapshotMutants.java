@@ -21,47 +21,47 @@ final class SnapshotMutants {
                         "if (!isRestated || group.getValue().slotTo() > visitor.coveredUpTo(group.getKey())) {",
                         "if (!isRestated) {"),
                 runtime(
-                        "snapshot/Snapshots",
+                        "replication/snapshot/Snapshots",
                         "TRIM_BEFORE_SNAPSHOT",
                         "the log is truncated before the snapshot is durable",
                         "        apply.capture(job::write, repair.isRunning() ? -1 : availableSlot());",
                         "        trim.installed(apply.executedUpTo());\n        trim.trim();\n"
                                 + "        apply.capture(job::write, repair.isRunning() ? -1 : availableSlot());"),
                 runtime(
-                        "session/Sessions",
+                        "state/session/Sessions",
                         "SESSIONS_NOT_IN_SNAPSHOT",
                         "a snapshot lacks the sessions",
                         ".forEach(session -> sessions.add(",
                         ".limit(0).forEach(session -> sessions.add("),
                 runtime(
-                        "session/Sessions",
+                        "state/session/Sessions",
                         "ANSWERS_NOT_RESTORED",
                         "sessions that are restored from a snapshot lack the results that they kept for retried"
                                 + " commands",
                         "            session.put(before, result.result());\n",
                         ""),
                 runtime(
-                        "session/Sessions",
+                        "state/session/Sessions",
                         "SESSIONS_RESTORED_BACKWARDS",
                         "a restored session table has its least-recently-used order reversed",
                         "read.values().forEach(byLastUse::add);",
                         "List<Session> backwards = new ArrayList<>(read.values());"
                                 + " java.util.Collections.reverse(backwards); backwards.forEach(byLastUse::add);"),
                 runtime(
-                        "session/Sessions",
+                        "state/session/Sessions",
                         "RESTORED_ANSWERS_NOT_COUNTED",
                         "results that are restored from a snapshot do not count towards the sessions' size limit",
                         "        logTimeMillis = header.logTimeMillis();\n        countResultBytes();",
                         "        logTimeMillis = header.logTimeMillis();"),
                 runtime(
-                                "session/Sessions",
+                                "state/session/Sessions",
                                 "LOG_TIME_NOT_RESTORED",
                                 "log time is not restored from a snapshot",
                                 "byLastUse::add);\n        logTimeMillis = header.logTimeMillis();",
                                 "byLastUse::add);")
-                        .foundBy("runtime.session.SessionTableTest.a_restored_table_behaves_like_the_original"),
+                        .foundBy("runtime.state.session.SessionTableTest.a_restored_table_behaves_like_the_original"),
                 runtime(
-                                "execution/Applier",
+                                "state/execution/Applier",
                                 "SNAPSHOT_OF_A_LATER_SLOT",
                                 "a snapshot is labelled with a slot that is one too high",
                                 "captured = snapshots.execution().capture(executed);",
@@ -69,7 +69,7 @@ final class SnapshotMutants {
                         .foundBy(
                                 "runtime.ApplierTest.execution_continues_while_a_snapshot_is_written_and_a_full_disk_fails_only_that_snapshot"),
                 runtime(
-                                "execution/SnapshotRestorer",
+                                "state/execution/SnapshotRestorer",
                                 "SNAPSHOT_NOT_VERIFIED",
                                 "the state machine restores a snapshot whose integrity has not been verified",
                                 "if (!isCheckpoint)",
@@ -103,49 +103,49 @@ final class SnapshotMutants {
     static List<Mutant> trimming() {
         return List.of(
                 runtime(
-                                "journal/JournalWriter",
+                                "replication/journal/JournalWriter",
                                 "PROMISE_NOT_RESTATED",
                                 "journal truncation loses the promised ballot",
                                 "            restate(journalMetadata.promise());\n",
                                 "")
-                        .foundBy("runtime.journal.JournalWriterTest"
+                        .foundBy("runtime.replication.journal.JournalWriterTest"
                                 + ".journal_metadata_is_appended_again_so_that_it_survives_a_trim"),
                 runtime(
-                                "journal/JournalWriter",
+                                "replication/journal/JournalWriter",
                                 "INSTALL_NOT_RESTATED",
                                 "journal truncation loses the record of an installed snapshot",
                                 "            restate(journalMetadata.snapshot());\n",
                                 "")
-                        .foundBy("runtime.journal.JournalWriterTest"
+                        .foundBy("runtime.replication.journal.JournalWriterTest"
                                 + ".journal_metadata_is_appended_again_so_that_it_survives_a_trim"),
                 runtime(
-                                "journal/JournalWriter",
+                                "replication/journal/JournalWriter",
                                 "MARK_NOT_RESTATED",
                                 "journal truncation loses the record of the chosen prefix",
                                 "mark(prefix, journalMetadata.responses(), journalMetadata.promised());",
                                 "")
-                        .foundBy("runtime.journal.JournalWriterTest"
+                        .foundBy("runtime.replication.journal.JournalWriterTest"
                                 + ".journal_metadata_is_appended_again_so_that_it_survives_a_trim"),
                 runtime(
-                                "journal/JournalWriter",
+                                "replication/journal/JournalWriter",
                                 "PINS_NOT_RESTATED",
                                 "journal truncation loses the peers' storage ids and the record that this node"
                                         + " may vote",
                                 "for (RuntimeRecord record : journalMetadata.notes()) {",
                                 "for (RuntimeRecord record : List.<RuntimeRecord>of()) {")
-                        .foundBy("runtime.journal.JournalWriterTest"
+                        .foundBy("runtime.replication.journal.JournalWriterTest"
                                 + ".journal_metadata_is_appended_again_so_that_it_survives_a_trim"),
                 runtime(
-                                "journal/JournalWriter",
+                                "replication/journal/JournalWriter",
                                 "RESTATED_WHERE_IT_GOES",
                                 "the promise and other metadata are copied before a journal truncation, but the"
                                         + " truncation can delete the copies too",
                                 "restatedFrom = storage.durablePosition();",
                                 "restatedFrom = 0;")
-                        .foundBy("runtime.journal.JournalWriterTest"
+                        .foundBy("runtime.replication.journal.JournalWriterTest"
                                 + ".journal_metadata_is_appended_again_so_that_it_survives_a_trim"),
                 runtime(
-                                "snapshot/JournalTrim",
+                                "replication/snapshot/JournalTrim",
                                 "TRIM_UNDER_A_TRANSFER",
                                 "journal truncation deletes the slots that the receiver of a snapshot will"
                                         + " need next",
@@ -206,7 +206,7 @@ final class SnapshotMutants {
                         .foundBy(
                                 "core.InstalledTest.votes_after_the_snapshot_are_kept_and_chosen_slots_that_follow_it_are_executed"),
                 runtime(
-                                "execution/Applier",
+                                "state/execution/Applier",
                                 "INSTALLED_TOLD_TOO_LATE",
                                 "the event loop sees the last executed slot jump ahead before it learns that a"
                                         + " snapshot was installed",
@@ -215,7 +215,7 @@ final class SnapshotMutants {
                         .foundBy(
                                 "runtime.ApplierTest.the_loop_is_notified_of_an_installed_snapshot_before_it_sees_the_new_executed_slot"),
                 runtime(
-                                "execution/Applier",
+                                "state/execution/Applier",
                                 "SKIPPED_AND_NOT_EXECUTED",
                                 "a call is reported as not executed, although an installed snapshot may include its"
                                         + " command",
@@ -224,7 +224,7 @@ final class SnapshotMutants {
                         .foundBy(
                                 "runtime.ApplierTest.a_pending_call_is_marked_as_possibly_executed_when_a_snapshot_skips_slots"),
                 runtime(
-                                "execution/Applier",
+                                "state/execution/Applier",
                                 "INSTALL_BELOW_SLOT_OUT",
                                 "the state machine restores a snapshot that is older than its current state",
                                 "if (id.slot() <= executed && !isKept) {",
@@ -232,20 +232,20 @@ final class SnapshotMutants {
                         .foundBy(
                                 "runtime.ApplierTest.a_snapshot_that_is_not_ahead_of_the_executed_slot_is_not_restored"),
                 runtime(
-                                "snapshot/SnapshotReceiver",
+                                "replication/snapshot/SnapshotReceiver",
                                 "ANOTHER_SNAPSHOT_RECEIVED",
                                 "a received snapshot is kept although its checksum differs from the offered one",
                                 "if (!now.hasValidChecksum()) {",
                                 "if (!now.isComplete()) {")
                         .foundBy(
-                                "runtime.snapshot.SnapshotTransferTest.a_snapshot_that_fails_its_checksum_is_dropped_and_not_fetched_again"),
+                                "runtime.replication.snapshot.SnapshotTransferTest.a_snapshot_that_fails_its_checksum_is_dropped_and_not_fetched_again"),
                 runtime(
-                                "snapshot/IncomingSnapshot",
+                                "replication/snapshot/IncomingSnapshot",
                                 "PARTS_OF_TWO_SNAPSHOTS",
                                 "parts of different snapshots are combined",
                                 "if (sender != from || !part.id().equals(name) ||",
                                 "if (sender != from ||")
                         .foundBy(
-                                "runtime.snapshot.SnapshotTransferTest.parts_with_the_wrong_sender_offset_or_snapshot_are_ignored"));
+                                "runtime.replication.snapshot.SnapshotTransferTest.parts_with_the_wrong_sender_offset_or_snapshot_are_ignored"));
     }
 }

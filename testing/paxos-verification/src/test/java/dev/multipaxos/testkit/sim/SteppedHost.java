@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import dev.multipaxos.Codec;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.core.Replica;
-import dev.multipaxos.runtime.config.JoinConfig;
+import dev.multipaxos.runtime.base.config.JoinConfig;
 import dev.multipaxos.runtime.host.HostedGroup;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import java.util.List;

@@ -4,14 +4,14 @@ import java.util.List;
 
 /** Bugs in the life cycle of a state machine's own store, and in the views (read snapshots) that queries use. */
 final class StoreMutants {
-    private static final String QUERIES = "runtime.store.QueryRunnerTest.";
+    private static final String QUERIES = "runtime.state.store.QueryRunnerTest.";
 
     private StoreMutants() {}
 
     static List<Mutant> all() {
         return List.of(
                 Mutant.runtime(
-                                "store/QueryRunner",
+                                "state/store/QueryRunner",
                                 "VIEW_WITHOUT_LEASE",
                                 "a lease read uses a view (an immutable image of the state) that was opened after the"
                                         + " leader's lease had expired",
@@ -19,7 +19,7 @@ final class StoreMutants {
                                 "")
                         .foundBy(QUERIES + "a_view_that_was_opened_without_the_lease_is_not_read"),
                 Mutant.runtime(
-                                "store/StoreLifecycle",
+                                "state/store/StoreLifecycle",
                                 "STORE_CLOSED_UNDER_VIEW",
                                 "a store is closed while a query reads it",
                                 "--users > 0",

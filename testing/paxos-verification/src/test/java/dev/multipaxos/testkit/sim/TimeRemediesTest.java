@@ -9,7 +9,7 @@ import ch.qos.logback.classic.Level;
 import dev.multipaxos.Timing;
 import dev.multipaxos.core.Ballot;
 import dev.multipaxos.fixtures.Warnings;
-import dev.multipaxos.runtime.clock.LogClock;
+import dev.multipaxos.runtime.state.clock.LogClock;
 import dev.multipaxos.testkit.sim.AutomaticCluster.Kind;
 import java.time.Duration;
 import java.util.List;

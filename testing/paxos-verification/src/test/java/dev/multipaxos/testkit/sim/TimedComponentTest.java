@@ -3,8 +3,8 @@ package dev.multipaxos.testkit.sim;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.multipaxos.runtime.base.loop.Deadlines;
 import dev.multipaxos.runtime.group.GroupRuntime;
-import dev.multipaxos.runtime.loop.Deadlines;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

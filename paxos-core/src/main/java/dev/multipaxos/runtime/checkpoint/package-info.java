@@ -1,5 +1,0 @@
-/** Internal: snapshots that are directories of a storage engine's files. */
-@NullMarked
-package dev.multipaxos.runtime.checkpoint;
-
-import org.jspecify.annotations.NullMarked;

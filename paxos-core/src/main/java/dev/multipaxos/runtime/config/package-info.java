@@ -1,5 +1,0 @@
-/** Internal: the validated settings of a node or host, and of each of its groups. */
-@NullMarked
-package dev.multipaxos.runtime.config;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-package dev.multipaxos.runtime.execution;
-
-/**
- * Marks the state machine of a witness. A witness never becomes the leader. It takes no snapshots itself, but stores
- * the snapshots of other members.
- */
-public interface Stateless {}

@@ -1,5 +1,0 @@
-/** Tracks the leader, transfers leadership, and decides whether the node accepts proposals. Internal. */
-@NullMarked
-package dev.multipaxos.runtime.leadership;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Internal: the rules of the lock table, and the table that every group has beside the application's state. */
-@NullMarked
-package dev.multipaxos.runtime.locks;
-
-import org.jspecify.annotations.NullMarked;

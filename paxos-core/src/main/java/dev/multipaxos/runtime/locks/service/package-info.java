@@ -1,5 +1,0 @@
-/** The service of a group that serves requests to its lock table. */
-@NullMarked
-package dev.multipaxos.runtime.locks.service;
-
-import org.jspecify.annotations.NullMarked;

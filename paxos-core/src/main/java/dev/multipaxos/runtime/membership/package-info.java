@@ -1,5 +1,0 @@
-/** Runs membership changes and feature level upgrades, and reconnects an isolated node. Internal. */
-@NullMarked
-package dev.multipaxos.runtime.membership;
-
-import org.jspecify.annotations.NullMarked;

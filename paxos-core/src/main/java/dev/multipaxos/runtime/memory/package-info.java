@@ -1,5 +1,0 @@
-/** Stops a node or host that has run out of memory. */
-@NullMarked
-package dev.multipaxos.runtime.memory;
-
-import org.jspecify.annotations.NullMarked;

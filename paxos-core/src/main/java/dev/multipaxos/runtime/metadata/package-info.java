@@ -1,5 +1,0 @@
-/** Internal: the library's own replicated metadata, which is derived from the log beside the application's state. */
-@NullMarked
-package dev.multipaxos.runtime.metadata;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Internal: reports what a group does to meters, Flight Recorder, listeners, the log and operators. */
-@NullMarked
-package dev.multipaxos.runtime.monitoring;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The service of a group that connects the state machine's {@code RequestService} on all members, as SQL needs. */
-@NullMarked
-package dev.multipaxos.runtime.service;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Node startup: recovers the storage, restores the state machine, and joins a cluster. Internal. */
-@NullMarked
-package dev.multipaxos.runtime.startup;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Internal: the life cycle of a state machine's own store, and the queries that run on its views. */
-@NullMarked
-package dev.multipaxos.runtime.store;
-
-import org.jspecify.annotations.NullMarked;
