@@ -148,7 +148,7 @@ final class HostRecovery {
     private long measuredResponseNanos() {
         return world.up().stream()
                 .map(host -> host.runtime().catalogNode().assembly().network().links())
-                .mapToLong(links -> links.timeoutNanosMaxWithSilent())
+                .flatMapToLong(links -> world.all().stream().mapToLong(peer -> links.timeoutNanos(peer.id)))
                 .max()
                 .orElse(0);
     }

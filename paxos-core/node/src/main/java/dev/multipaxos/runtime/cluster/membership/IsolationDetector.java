@@ -55,7 +55,7 @@ public final class IsolationDetector implements Deadlines.Task {
         if (leadership.isLeading() || network.connected().isEmpty()) {
             lastReceivedNanos = clock.nowNanos();
         } else if (clock.nowNanos() - lastReceivedNanos
-                >= timeoutNanos + ELECTIONS * network.links().timeoutNanosMaxWithSilent()) {
+                >= timeoutNanos + ELECTIONS * network.links().timeoutNanosMax()) {
             lastReceivedNanos = clock.nowNanos();
             network.reconnect();
         }

@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.IntPredicate;
 import java.util.function.IntUnaryOperator;
-import java.util.function.Predicate;
 
 /**
  * Measures the links to the other processes, and tells a delayed frame from a lost one ({@code
@@ -80,24 +79,18 @@ public final class PeerLinks {
     }
 
     /**
-     * {@return the longest {@link #timeoutNanos} of all reachable processes} A silent one does not count, because its
-     * last estimate never changes. Any thread may call this.
+     * {@return the longest {@link #timeoutNanos} of the reachable processes} The estimate of a silent process never
+     * changes, so it counts only while no process is reachable. Any thread may call this.
      */
     public long timeoutNanosMax() {
-        return timeoutNanosMax(LinkState::isReachable);
-    }
-
-    /** Like {@link #timeoutNanosMax()}, for a wait that is about the silent processes themselves. */
-    public long timeoutNanosMaxWithSilent() {
-        return timeoutNanosMax(LinkState::isConnected);
-    }
-
-    private long timeoutNanosMax(Predicate<LinkState> counts) {
-        long max = 0;
+        long reachable = -1;
+        long connected = 0;
         for (LinkState link : links.values()) {
-            max = Math.max(max, counts.test(link) ? link.roundTrip().timeoutNanos() : 0);
+            long nanos = link.roundTrip().timeoutNanos();
+            reachable = link.isReachable() ? Math.max(reachable, nanos) : reachable;
+            connected = link.isConnected() ? Math.max(connected, nanos) : connected;
         }
-        return max;
+        return reachable < 0 ? connected : reachable;
     }
 
     /** {@return how long a member may be silent before it counts as failed} Any thread may call this. */

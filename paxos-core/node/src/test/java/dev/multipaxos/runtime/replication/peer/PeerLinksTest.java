@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 class PeerLinksTest {
 
     private static final long HEARTBEAT = 50;
+    private static final long SECOND = 1_000_000_000;
     private static final long ELECTION = 250;
     private static final int SHORT = 100;
     private static final int LONG = 100_000;
@@ -57,22 +58,41 @@ class PeerLinksTest {
     @Test
     void a_silent_peer_lengthens_no_wait_for_the_others_until_it_responds_again() {
         PeerLinks links = new PeerLinks(Timing.defaults(), new TurnClock(TimeSource.SYSTEM));
-        LinkState distant = links.link(2);
-        long second = 1_000_000_000;
-        long start = links.nowNanos();
-        distant.onConnected(probe -> {}, start);
-        respond(distant, start + second, second / 10);
-        long timeoutNanos = links.timeoutNanosMax();
-        assertThat(timeoutNanos).isGreaterThanOrEqualTo(second / 10);
+        measure(links, 2, SECOND / 1_000);
+        measure(links, 3, SECOND / 10);
+        assertThat(links.timeoutNanosMax()).isGreaterThanOrEqualTo(SECOND / 10);
 
+        silence(links, 3);
+        assertThat(links.timeoutNanosMax()).isEqualTo(links.timeoutNanos(2)).isLessThan(SECOND / 10);
+
+        respond(links.link(3), links.nowNanos() + 7 * SECOND, SECOND / 10);
+        assertThat(links.timeoutNanosMax()).isGreaterThanOrEqualTo(SECOND / 10);
+    }
+
+    /** Otherwise a distant leader would step down while its only responding follower restarts. */
+    @Test
+    void the_silent_peers_set_the_waits_while_no_peer_responds() {
+        PeerLinks links = new PeerLinks(Timing.defaults(), new TurnClock(TimeSource.SYSTEM));
+        measure(links, 2, SECOND / 1_000);
+        measure(links, 3, SECOND / 10);
+
+        silence(links, 3);
+        links.onDisconnected(2);
+
+        assertThat(links.timeoutNanosMax()).isGreaterThanOrEqualTo(SECOND / 10);
+    }
+
+    private static void measure(PeerLinks links, int peer, long roundTripNanos) {
+        links.link(peer).onConnected(probe -> {}, links.nowNanos());
+        respond(links.link(peer), links.nowNanos() + SECOND, roundTripNanos);
+    }
+
+    private static void silence(PeerLinks links, int peer) {
         for (int seconds = 2; seconds <= 6; seconds++) {
-            assertThat(distant.nextProbe(1, start + seconds * second)).isNotNull();
+            assertThat(links.link(peer).nextProbe(1, links.nowNanos() + seconds * SECOND))
+                    .isNotNull();
         }
-        assertThat(links.timeoutNanosMax()).isZero();
-        assertThat(links.timeoutNanosMaxWithSilent()).isEqualTo(timeoutNanos);
-
-        respond(distant, start + 7 * second, second / 10);
-        assertThat(links.timeoutNanosMax()).isGreaterThanOrEqualTo(second / 10);
+        assertThat(links.isSilent(peer)).isTrue();
     }
 
     private static void respond(LinkState to, long sentNanos, long roundTripNanos) {
