@@ -67,9 +67,9 @@ public final class EventLoop {
         this.parts = parts;
         this.driver = parts.protocol().driver;
         this.replica = driver.replica();
-        this.mailbox = parts.context().mailbox();
+        this.mailbox = context.mailbox();
         this.time = context.time();
-        this.clock = parts.context().clock();
+        this.clock = context.clock();
         this.deadlines = clock.deadlines();
         this.commandTimer = new CommandTimer(parts);
         deadlines.whileActive(new SlotFiller(parts));

@@ -80,7 +80,7 @@ final class PeerMessageDispatcher implements PeerFrames {
                 context.deadlines());
         this.leadership = parts.leader().leadership;
         this.admissionControl = parts.leader().admissionControl;
-        this.clock = parts.context().clock();
+        this.clock = context.clock();
         this.lastFrameNanos = clock.nowNanos();
         this.lastHeartbeatNanos = lastFrameNanos - 2 * context.heartbeatNanos();
         this.pauseNanos = context.heartbeatNanos();

@@ -20,7 +20,7 @@ final class SlotFiller implements Deadlines.Task {
         GroupContext context = parts.context();
         this.parts = parts;
         this.retryNanos = context.retryNanos();
-        this.timer = parts.context().clock().deadlines().timer(this);
+        this.timer = context.clock().deadlines().timer(this);
     }
 
     @Override
