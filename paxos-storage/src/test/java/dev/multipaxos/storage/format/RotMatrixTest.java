@@ -480,6 +480,7 @@ class RotMatrixTest {
 
     @ParameterizedTest
     @MethodSource("kinds")
+    @Tag("extended")
     void a_flipped_bit_at_any_offset_is_tolerated_or_reported(Kind kind) throws Exception {
         Directory directory = kind.make();
         int stopped = 0;

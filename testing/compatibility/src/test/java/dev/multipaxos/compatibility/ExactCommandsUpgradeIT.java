@@ -56,6 +56,7 @@ class ExactCommandsUpgradeIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("extended")
     void an_unknown_field_replays_from_before_the_level_and_stops_a_member_after_it(boolean onHosts)
             throws IOException {
         isHost = onHosts;

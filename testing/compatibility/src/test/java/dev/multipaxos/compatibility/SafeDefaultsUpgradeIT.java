@@ -83,6 +83,7 @@ class SafeDefaultsUpgradeIT {
     }
 
     @Test
+    @Tag("extended")
     void a_plaintext_cluster_moves_to_a_secret() throws IOException {
         moveToSecret();
 
@@ -120,6 +121,7 @@ class SafeDefaultsUpgradeIT {
     }
 
     @Test
+    @Tag("extended")
     void a_cluster_with_certificates_lists_its_operator_and_a_member_rolls_back() throws IOException {
         assumeTrue(CertificateAuthority.isAvailable(), "OpenSSL 3 is not installed");
         CertificateAuthority authority = new CertificateAuthority(place);

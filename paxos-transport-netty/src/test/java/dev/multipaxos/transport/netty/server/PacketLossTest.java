@@ -93,6 +93,7 @@ class PacketLossTest {
      */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("extended")
     void a_transfer_that_the_loss_has_defeated_is_repeated_without_a_pause(boolean hasHosts) throws Exception {
         int seed = 0;
         while (timeInTransfers(hasHosts, seed).compareTo(ofMillis(4_200)) < 0) {

@@ -267,6 +267,7 @@ class AssurancesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"nodes=3", "groups=1..3"})
+    @Tag("extended")
     void the_assurances_hold_under_random_faults_and_most_frozen_phases_have_a_quorum(String settings) {
         SimulationConfig config = SimulationConfig.parse(settings);
         Coverage coverage = new Coverage();

@@ -194,6 +194,7 @@ class DifferingCopiesTest {
      * snapshots.
      */
     @Test
+    @Tag("extended")
     void simulated_runs_never_report_a_false_divergence() {
         int compared = 0;
         for (long seed = FIRST_SEED; compared < SEEDS; seed++) {

@@ -59,6 +59,7 @@ class DiskFaultsTest {
 
     @ParameterizedTest
     @CsvSource({"'nodes=3..5', 5000", "'groups=1..3', 3000"})
+    @Tag("extended")
     void a_cluster_survives_the_deletion_of_segments_and_snapshots(String members, int events) {
         SimulationConfig config = SimulationConfig.parse(members + ",force=ROT,faults=ROT+KILL,unbounded=0");
         Set<String> kinds = new TreeSet<>();
@@ -104,6 +105,7 @@ class DiskFaultsTest {
 
     @ParameterizedTest
     @EnumSource(names = {"READ_ERROR", "DISK_FULL", "REORDERED_NAMES"})
+    @Tag("extended")
     void a_cluster_survives_transient_disk_faults(Fault fault) {
         long crashes = 0;
         for (long seed = 1; seed <= 20; seed++) {
@@ -120,6 +122,7 @@ class DiskFaultsTest {
      * the page cache.
      */
     @Test
+    @Tag("extended")
     void a_cluster_survives_a_page_cache_that_shows_unwritten_data_after_a_failed_fsync() {
         long crashes = 0;
         for (long seed = 1; seed <= 100; seed++) {

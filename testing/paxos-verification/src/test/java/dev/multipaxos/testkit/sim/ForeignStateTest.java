@@ -60,6 +60,7 @@ class ForeignStateTest {
      * must not make the copy look up to date.
      */
     @Test
+    @Tag("extended")
     void no_node_admits_a_stale_data_directory_that_was_started_many_times() {
         runUntil(Fault.OLD_DISK, 20, coverage -> coverage.count(Situation.OLD_COPY_STARTED_OFTEN) > 1);
     }

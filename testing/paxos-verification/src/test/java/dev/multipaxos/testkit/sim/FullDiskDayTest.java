@@ -67,6 +67,7 @@ class FullDiskDayTest {
     }
 
     @Test
+    @Tag("extended")
     void a_member_with_a_full_disk_falls_behind_and_recovers_when_space_is_freed() throws Exception {
         proposeAtEveryMember();
         fillForADay(1, () -> {

@@ -25,6 +25,7 @@ class HostPlacementSearchTest {
     private static final int HOSTS_MAX = 7;
 
     @Test
+    @Tag("extended")
     void all_changes_end_and_no_needed_replica_is_deleted() {
         long first = Long.getLong("hosts.first", 1);
         for (long seed = first; seed < first + Long.getLong("hosts.seeds", 10); seed++) {

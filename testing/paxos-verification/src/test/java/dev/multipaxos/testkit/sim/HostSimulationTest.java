@@ -39,6 +39,7 @@ class HostSimulationTest {
     }
 
     @Test
+    @Tag("extended")
     void many_busy_groups_recover_from_the_faults_of_each_seed() {
         Coverage coverage = run(SimulationConfig.parse("groups=24..300"), Math.max(1, SEEDS / 10), 3_000);
 
@@ -68,6 +69,7 @@ class HostSimulationTest {
     }
 
     @Test
+    @Tag("extended")
     void each_of_a_thousand_groups_chooses_a_command_within_four_election_timeouts_after_healing() {
         SimulationConfig config = SimulationConfig.parse("nodes=5,groups=1000")
                 .withForced(EnumSet.copyOf(Stream.of(Fault.values())
