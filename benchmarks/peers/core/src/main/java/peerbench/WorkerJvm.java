@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -87,14 +88,21 @@ record WorkerJvm(Path module, Env env) {
         if (replaced.equals(jars)) {
             throw new IOException("jars=" + directory + " has none of the JARs of " + module.getFileName());
         }
-        return replaced;
+        // The other build comes first, because it may keep a class in another JAR than this build does.
+        return replaced.stream().sorted(Comparator.comparing(jars::contains)).toList();
     }
 
     private static Path replacement(Path jar, Path directory) {
         String file = jar.getFileName().toString();
         String artifact = file.replaceFirst("-\\d.*", "");
         String built = artifact + "/target/" + file;
-        return Stream.of(file, artifact + ".jar", built, "extensions/" + built)
+        return Stream.of(
+                        file,
+                        artifact + ".jar",
+                        built,
+                        "extensions/" + built,
+                        "paxos-core/node/target/" + file,
+                        "paxos-core/protocol/target/" + file)
                 .map(directory::resolve)
                 .filter(Files::exists)
                 .findFirst()
