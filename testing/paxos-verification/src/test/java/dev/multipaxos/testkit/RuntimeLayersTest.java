@@ -5,8 +5,8 @@ import static dev.multipaxos.testkit.ProjectFiles.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.ArchConfiguration;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.domain.JavaPackage;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
@@ -37,12 +37,13 @@ class RuntimeLayersTest {
 
     @Test
     void the_runtime_consists_of_exactly_these_folders() {
-        JavaPackage runtime = node.getPackage(RUNTIME);
-
-        assertThat(runtime.getSubpackages())
-                .extracting(JavaPackage::getRelativeName)
+        // ArchUnit's own list of packages also has those that are only referred to.
+        assertThat(node.stream()
+                        .map(JavaClass::getName)
+                        .filter(name -> name.startsWith(RUNTIME + ".") && !name.endsWith(".package-info"))
+                        .map(name -> name.substring(RUNTIME.length() + 1).split("\\.", -1)[0])
+                        .distinct())
                 .containsExactlyInAnyOrderElementsOf(FOLDERS);
-        assertThat(runtime.getClasses()).allMatch(type -> type.getSimpleName().equals("package-info"));
     }
 
     @Test

@@ -35,7 +35,7 @@ import java.util.function.Supplier;
 public final class GroupSurvey {
 
     /** A missing leader or a stalled state machine is reported after this time. */
-    public static final long STALL_SECONDS = ApplyStall.HANG_NANOS / 1_000_000_000;
+    private static final long STALL_SECONDS = ApplyStall.HANG_NANOS / 1_000_000_000;
 
     private static final long LAG_SECONDS = 10;
     private static final long LAG_SLOTS = 10_000;
