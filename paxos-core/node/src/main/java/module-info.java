@@ -73,6 +73,8 @@ module dev.multipaxos {
             dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.replication.snapshot to
             dev.multipaxos.testkit;
+    exports dev.multipaxos.runtime.state.checkpoint to
+            dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.state.clock to
             dev.multipaxos.testkit;
     exports dev.multipaxos.runtime.state.divergence to

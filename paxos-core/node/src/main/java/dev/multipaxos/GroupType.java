@@ -42,12 +42,19 @@ public final class GroupType<S extends StateMachine<C, R>, C, R extends @Nullabl
         S make(String group, int store);
     }
 
+    /** Where the state machines keep their state. */
+    private enum Kind {
+        MEMORY,
+        STORE,
+        DIRECTORY
+    }
+
     /** The factory function that the application supplied. The host's threads use the function's class loader. */
     private final Object origin;
 
     private final String name;
     private final Factory<S> factory;
-    private final boolean isStored;
+    private final Kind kind;
     private final Codec<C> commands;
     private final Codec<R> answers;
     private final int featureLevel;
@@ -56,7 +63,7 @@ public final class GroupType<S extends StateMachine<C, R>, C, R extends @Nullabl
             String name,
             Object origin,
             Factory<S> factory,
-            boolean isStored,
+            Kind kind,
             Codec<C> commands,
             Codec<R> answers,
             int featureLevel) {
@@ -64,7 +71,7 @@ public final class GroupType<S extends StateMachine<C, R>, C, R extends @Nullabl
         this.name = checkName("type", name);
         this.origin = Objects.requireNonNull(origin, "factory");
         this.factory = factory;
-        this.isStored = isStored;
+        this.kind = kind;
         this.commands = Objects.requireNonNull(commands, "commands");
         this.answers = Objects.requireNonNull(answers, "answers");
     }
@@ -86,7 +93,7 @@ public final class GroupType<S extends StateMachine<C, R>, C, R extends @Nullabl
      */
     public static <S extends StateMachine<C, R>, C, R extends @Nullable Object> GroupType<S, C, R> of(
             String name, Function<String, S> factory, Codec<C> commands, Codec<R> answers) {
-        return new GroupType<>(name, factory, new ByName<>(factory), false, commands, answers, 0);
+        return new GroupType<>(name, factory, new ByName<>(factory), Kind.MEMORY, commands, answers, 0);
     }
 
     /**
@@ -103,7 +110,27 @@ public final class GroupType<S extends StateMachine<C, R>, C, R extends @Nullabl
      */
     public static <S extends DurableStateMachine<C, R>, C, R extends @Nullable Object> GroupType<S, C, R> stored(
             String name, Factory<S> factory, Codec<C> commands, Codec<R> answers) {
-        return new GroupType<>(name, factory, factory, true, commands, answers, 0);
+        return new GroupType<>(name, factory, factory, Kind.STORE, commands, answers, 0);
+    }
+
+    /**
+     * Creates a type for groups whose state machines save to directories. The directory of a group may be named after
+     * the group: a host closes and deletes a replica before it opens another one of the same name.
+     *
+     * @param name the name of the type
+     * @param factory creates a state machine for the group with the given name, and is called in the same way as a
+     *     {@link Factory}
+     * @param commands the codec for commands
+     * @param answers the codec for results
+     * @param <S> the type of the state machine
+     * @param <C> the type of commands
+     * @param <R> the type of results
+     * @throws IllegalArgumentException if the name is invalid, as for {@link #of}
+     */
+    public static <S extends DirectoryStateMachine<C, R>, C, R extends @Nullable Object>
+            GroupType<S, C, R> ofDirectories(
+                    String name, Function<String, S> factory, Codec<C> commands, Codec<R> answers) {
+        return new GroupType<>(name, factory, new ByName<>(factory), Kind.DIRECTORY, commands, answers, 0);
     }
 
     /**
@@ -122,7 +149,7 @@ public final class GroupType<S extends StateMachine<C, R>, C, R extends @Nullabl
                     this + " needs feature level " + level + ", but paxos-core supports 0 to " + FeatureLevels.KNOWN
                             + ": use the same version of all Multipaxos modules");
         }
-        return new GroupType<>(name, origin, factory, isStored, commands, answers, level);
+        return new GroupType<>(name, origin, factory, kind, commands, answers, level);
     }
 
     /** {@return the level set by {@link #withFeatureLevel}, or 0} */
@@ -145,9 +172,14 @@ public final class GroupType<S extends StateMachine<C, R>, C, R extends @Nullabl
         return factory;
     }
 
-    /** {@return whether the state machines have their own store} */
+    /** {@return whether the state machines keep their state in their own files} */
     public boolean isStored() {
-        return isStored;
+        return kind != Kind.MEMORY;
+    }
+
+    /** {@return whether the type was created with {@link #ofDirectories}} */
+    public boolean savesDirectories() {
+        return kind == Kind.DIRECTORY;
     }
 
     /** {@return the codec for commands} */
@@ -170,7 +202,7 @@ public final class GroupType<S extends StateMachine<C, R>, C, R extends @Nullabl
         return "type \"" + name + "\"";
     }
 
-    /** The factory of a type without stores. It passes on what the function reports about a full state or upkeep. */
+    /** The factory of a type without store numbers. It passes on what the function reports about a full state or upkeep. */
     private record ByName<S>(Function<String, S> function) implements Factory<S>, StoreReporter, HostUpkeep {
         @Override
         public S make(String group, int store) {

@@ -40,7 +40,7 @@ public final class NodeHealth {
         /**
          * The state machine, or a callback that runs on the state machine's thread, has stalled for 5 s. A slow state
          * machine that keeps finishing commands does not hang. A host has this problem if stalled state machines occupy
-         * all of its apply threads.
+         * all the apply threads that it can get, normally 1,024.
          */
         STATE_MACHINE_HANGS(true),
         /**
@@ -96,7 +96,10 @@ public final class NodeHealth {
         GROUPS_LAGGING(false),
         /** Some groups have fewer reachable replicas than they should have. */
         GROUPS_UNDER_REPLICATED(false),
-        /** Some groups have been moving for ten minutes, or for one minute to a host that is unreachable. */
+        /**
+         * Some groups have been moving for ten minutes, or for one minute to a host that is unreachable. This also
+         * reports a move that cannot be cancelled although its new replica has stopped.
+         */
         MOVES_STUCK(false),
         /**
          * For some groups, all hosts that have the data are unreachable. Every host reports these groups, even if it

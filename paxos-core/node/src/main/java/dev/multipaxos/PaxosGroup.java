@@ -8,9 +8,11 @@ import dev.multipaxos.runtime.host.HostedScope;
 import dev.multipaxos.runtime.state.execution.SpringProxies;
 import dev.multipaxos.runtime.state.store.ViewQuery;
 import dev.multipaxos.util.OneLineLog;
+import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.work.ScopedCarrier;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -289,7 +291,7 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R extends @Nullab
 
     /**
      * Moves the group's replica from one host to another while the group keeps serving requests. This method may be
-     * called on any host. A move is rejected if the loss of one zone would then stop the group. It is also rejected if
+     * called on any host. Unless the group is placed, a move is rejected if the loss of one zone would then stop it. It is also rejected if
      * half of the group's replicas would be on witnesses (hosts that vote but run no state machines). When the group
      * leaves the old host, the requests that are still pending there fail with {@link PaxosException.NodeStopped}.
      *
@@ -299,8 +301,10 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R extends @Nullab
      *     {@code from}, that host immediately deletes its replica and fetches a new copy from the group's other hosts.
      *     Those hosts must be running and must form a majority of the group
      * @return a future that completes when the old host is no longer needed. If the move is rejected or cancelled, the
-     *     future fails with {@link PaxosException.NotExecuted}, whose message gives the reason. If the move takes more
-     *     than an hour, the future fails with {@link PaxosException.OutcomeUnknown}, but the move continues
+     *     future fails with {@link PaxosException.NotExecuted}, whose message gives the reason. The hosts cancel a move
+     *     whose new replica stops, for example because its state machine throws. If that move cannot be cancelled, or
+     *     if a move takes more than an hour, the future fails with {@link PaxosException.OutcomeUnknown}, and the move
+     *     continues
      */
     public CompletableFuture<Void> move(int from, int to) {
         return host.call(callDeadline, (started, left) -> started.calls().move(name, from, to))
@@ -309,7 +313,8 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R extends @Nullab
 
     /**
      * Changes the number of the group's replicas while the group keeps serving requests. This method may be called on
-     * any host. The hosts are selected as for a new group.
+     * any host. The hosts are selected as for a new group. A placed group is no longer placed afterwards, so the
+     * hosts may later move it by themselves; {@link #setHosts} keeps it placed.
      *
      * <p>A group that shrinks keeps replicas in as many zones as possible. Where that leaves a choice, it first removes
      * the replicas on unreachable hosts and on witnesses. The preferred leader's replica is removed last.
@@ -323,6 +328,36 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R extends @Nullab
     public CompletableFuture<Void> setReplicas(int replicas) {
         return host.call(callDeadline, (started, left) -> started.calls().setReplicas(name, replicas))
                 .thenAccept(id -> {});
+    }
+
+    /**
+     * Moves the group to the given hosts while it keeps serving requests, and makes it a {@linkplain
+     * PaxosHost#create(GroupType, String, Collection) placed group}. The replicas on hosts that it already has stay as
+     * they are. This method may be called on any host, and on many at once: a call that names the group's hosts, or the
+     * destination of its move, only waits for that move.
+     *
+     * @param hosts the ids of 1 to 9 different hosts, in any order
+     * @return a future that completes when the group runs on these hosts, and needs no others. It fails in the same
+     *     ways as the future of {@link #move}. The change is rejected for the same reasons as the creation of a placed
+     *     group
+     * @throws IllegalArgumentException if the hosts are invalid
+     */
+    public CompletableFuture<Void> setHosts(Collection<Integer> hosts) {
+        List<Integer> sorted = GroupEntry.checkHosts(hosts);
+        return host.call(callDeadline, (started, left) -> started.calls().setHosts(name, sorted))
+                .thenAccept(id -> {});
+    }
+
+    /**
+     * Asks where the group runs. This method may be called on any host. {@link HostListener#groupHostsChanged} reports
+     * the same without a request, and needs no majority.
+     *
+     * @return the ids of the group's hosts in ascending order, which during a move are those from before the move; empty
+     *     if the group does not exist. The future fails with {@link PaxosException.Unavailable} if no majority of all
+     *     hosts confirms that the list is up to date
+     */
+    public CompletableFuture<List<Integer>> hosts() {
+        return host.call(callDeadline, (started, left) -> started.calls().hostsOf(name));
     }
 
     /**

@@ -12,11 +12,13 @@ import dev.multipaxos.runtime.host.catalog.GroupBootstrap;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.EncryptionStatus;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.HostEntry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -114,6 +116,33 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
+     * Creates a <i>placed</i> group: one that runs on the given hosts, and moves only when it is told to. {@link #spread}
+     * and the automatic repairs leave it alone, and its leader is not balanced by load. A host that replaces one of its
+     * hosts inherits it. If a group with this name and type exists, the call returns that group, wherever it runs. All
+     * hosts may therefore make this call at every start.
+     *
+     * <p>The call fails with {@link PaxosException.NotExecuted} if a host does not exist, is retired, lacks the type or
+     * has reached {@link Builder#groupsMax}, or if half of the hosts are witnesses. It also fails while some hosts
+     * still run a version of the library without placed groups. The named hosts need not be running.
+     *
+     * @param type one of this host's types
+     * @param name the name of the group
+     * @param hosts the ids of 1 to 9 different hosts, in any order; {@link PaxosGroup#setHosts} changes them
+     * @param <S> the type of the state machine
+     * @param <C> the type of commands
+     * @param <R> the type of results
+     * @return the group, once it is in the catalog
+     * @throws IllegalArgumentException if the hosts are invalid, or for the reasons given at {@link #group}
+     */
+    public <S extends StateMachine<C, R>, C, R extends @Nullable Object> CompletableFuture<PaxosGroup<S, C, R>> create(
+            GroupType<S, C, R> type, String name, Collection<Integer> hosts) {
+        PaxosGroup<S, C, R> group = group(type, name);
+        var command =
+                new CatalogCommand.CreatePlaced(type.name(), name, GroupEntry.checkHosts(hosts), GroupEntry.Seed.NONE);
+        return call(calls -> calls.create(command)).thenApply(id -> group);
+    }
+
+    /**
      * Returns a handle for a group. This method does not check whether the group exists or where it runs; each call on
      * the handle checks both.
      *
@@ -173,6 +202,9 @@ public final class PaxosHost implements AutoCloseable {
      * the decommissioned host, the group returns to where it was if possible, and otherwise moves to another host. The
      * operation continues even if any host crashes.
      *
+     * <p>If the host has {@linkplain #create(GroupType, String, Collection) placed groups}, the call changes nothing,
+     * and fails with a {@link PaxosException.NotExecuted} that names them. Give them other hosts first.
+     *
      * <p>A group that was created in a cluster of one or two hosts grows toward three replicas as hosts join. This
      * method may shrink such a group back to its initial size, so that a cluster of one or two hosts can replace a
      * host.
@@ -180,7 +212,7 @@ public final class PaxosHost implements AutoCloseable {
      * @param host the id of the host; the id cannot be reused afterwards
      * @return a future that completes once the host's data directory can be deleted. Its value is the number of groups
      *     that this call has moved. The future fails with {@link PaxosException.OutcomeUnknown} if the operation takes
-     *     more than one hour
+     *     more than one hour, or if the new replica of a group stops
      */
     public CompletableFuture<Integer> retire(int host) {
         return call(calls -> calls.retire(host));
@@ -189,7 +221,7 @@ public final class PaxosHost implements AutoCloseable {
     /**
      * Moves groups until all reachable hosts run about the same number of groups. Use this method, for example, after
      * adding a host. This method also adds replicas to groups that have too few, and keeps the replicas of each group
-     * in different zones.
+     * in different zones. Placed groups stay where they are.
      *
      * @return a future that completes once no group is moving. Its value is the number of moves. The future fails in
      *     the same way as the future of {@link #retire}
@@ -582,7 +614,8 @@ public final class PaxosHost implements AutoCloseable {
 
         /**
          * Sets how much of the journal is kept, for all groups together. The default is {@link Retention#defaults}.
-         * {@code unverifiedSnapshotLogBytes} has no effect, because a host verifies snapshots immediately.
+         * {@code unverifiedSnapshotLogBytes} affects only groups that save directories, because a host verifies other
+         * snapshots immediately.
          */
         public Builder retention(Retention retention) {
             options.retention = Objects.requireNonNull(retention, "retention");

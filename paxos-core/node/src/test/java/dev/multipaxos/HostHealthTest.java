@@ -199,7 +199,8 @@ class HostHealthTest {
                 Duration.ZERO,
                 null,
                 3,
-                5);
+                5,
+                1L << 40);
 
         assertThat(StatusText.readGroup(StatusText.write(growing))).isEqualTo(growing);
     }

@@ -122,6 +122,7 @@ record GroupTable(List<Row> rows, boolean isComplete) {
             json.writeStringProperty("type", info.type());
             Output.writeNumbers(json, "hosts", info.hosts());
             json.writeBooleanProperty("moving", info.moving());
+            json.writeBooleanProperty("placed", info.placed());
             json.writeNumberProperty("leader", leader());
             json.writeNumberProperty("preferredLeader", info.preferred());
             json.writeNumberProperty("chosenUpToSlot", chosenUpTo());
@@ -192,7 +193,8 @@ record GroupTable(List<Row> rows, boolean isComplete) {
             table.add(
                     PeerText.quoted(row.info().name()),
                     row.info().type(),
-                    (row.info().moving() ? "moving to " : "") + row.info().hosts(),
+                    (row.info().moving() ? "moving to " : row.info().placed() ? "placed on " : "")
+                            + row.info().hosts(),
                     row.leader() == 0 ? "none" : row.leader(),
                     row.replicas().isEmpty() ? "unknown" : row.chosenUpTo(),
                     row.replicas().isEmpty() ? "unknown" : row.lag(),

@@ -21,6 +21,8 @@ import tools.jackson.core.JsonGenerator;
             ChangeCommands.Zones.class,
             PlacementCommands.Retire.class,
             PlacementCommands.Spread.class,
+            PlacementCommands.Create.class,
+            PlacementCommands.Place.class,
             PlacementCommands.Move.class,
             PlacementCommands.Cancel.class,
             PlacementCommands.Replicas.class

@@ -7,8 +7,10 @@ import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.storage.StorageKeys;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -81,6 +83,12 @@ final class NewMember {
     private @Nullable String newName;
 
     @Option(
+            names = "--map-hosts",
+            paramLabel = "OLD=NEW,…",
+            description = "for hosts: the new ids of the hosts of placed groups; the default is their old ids")
+    private @Nullable String mapHosts;
+
+    @Option(
             names = "--allow-different-moments",
             description = "for hosts: restore the groups even if they are from different moments, and so may have a"
                     + " state that never existed")
@@ -105,6 +113,13 @@ final class NewMember {
         }
         if (allowInconsistent) {
             restoration.allowInconsistent();
+        }
+        if (mapHosts != null) {
+            try {
+                restoration.withHostMapping(mapping(mapHosts));
+            } catch (PaxosException.InvalidConfiguration e) {
+                throw new CommandFailed(CommandFailed.USAGE, "--map-hosts: " + e.getMessage());
+            }
         }
         if (group == null && newName != null) {
             throw new CommandFailed(CommandFailed.USAGE, "--as renames one group: specify it with --group");
@@ -146,6 +161,20 @@ final class NewMember {
         return Stream.of(typed.replaceAll("\\s*([=:])\\s*", "$1").split("[,;\\s]+", -1))
                 .filter(each -> !each.isEmpty())
                 .toList();
+    }
+
+    private static Map<Integer, Integer> mapping(String typed) {
+        Map<Integer, Integer> newIds = new HashMap<>();
+        for (String pair : list(typed)) {
+            String[] ids = pair.split("=", -1);
+            if (!pair.matches("\\d{1,9}=\\d{1,9}")) {
+                throw new CommandFailed(
+                        CommandFailed.USAGE, "--map-hosts: '" + pair + "' is not a pair of ids, such as 4=1");
+            } else if (newIds.put(Integer.valueOf(ids[0]), Integer.valueOf(ids[1])) != null) {
+                throw new CommandFailed(CommandFailed.USAGE, "--map-hosts: host " + ids[0] + " is listed twice");
+            }
+        }
+        return newIds;
     }
 
     /** Restores the member's directory and prints the next steps. */

@@ -3,9 +3,11 @@ package dev.multipaxos.tools;
 import dev.multipaxos.operator.PlacementChanges;
 import dev.multipaxos.wire.PeerText;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 
@@ -93,6 +95,47 @@ final class PlacementCommands {
     }
 
     @Command(
+            name = "create",
+            sortOptions = false,
+            abbreviateSynopsis = true,
+            description =
+                    "For hosts: creates a group on the given hosts, unless it exists. It then moves only when it is told to.",
+            footer = {"", "Example: ${ROOT-COMMAND-NAME} members create 3 4 5 --group alice --type shard --at h1:7101"})
+    static final class Create extends Base {
+        @Parameters(arity = "1..*", split = ",", paramLabel = "HOST", description = "the ids of the hosts")
+        private List<Integer> hosts;
+
+        @Option(names = "--type", required = true, paramLabel = "NAME", description = "the name of the group's type")
+        private String type;
+
+        @Override
+        String change(Target target, PlacementChanges changes) throws IOException {
+            String group = target.requireGroup("create");
+            changes.create(type, group, hosts);
+            return "group " + PeerText.quoted(group) + " exists. If it existed before, it has kept its hosts";
+        }
+    }
+
+    @Command(
+            name = "place",
+            sortOptions = false,
+            abbreviateSynopsis = true,
+            description = "For hosts: moves a group to the given hosts. It then moves only when it is told to.",
+            footer = {"", "Example: ${ROOT-COMMAND-NAME} members place 3 4 5 --group alice --at h1:7101,h2:7101"})
+    static final class Place extends Base {
+        @Parameters(arity = "1..*", split = ",", paramLabel = "HOST", description = "the ids of the hosts")
+        private List<Integer> hosts;
+
+        @Override
+        String change(Target target, PlacementChanges changes) throws IOException {
+            String group = target.requireGroup("place");
+            changes.setHosts(group, hosts);
+            return "group " + PeerText.quoted(group) + " is placed on hosts "
+                    + hosts.stream().sorted().toList();
+        }
+    }
+
+    @Command(
             name = "move",
             sortOptions = false,
             abbreviateSynopsis = true,
@@ -136,7 +179,8 @@ final class PlacementCommands {
             name = "replicas",
             sortOptions = false,
             abbreviateSynopsis = true,
-            description = "For hosts: changes the number of replicas of a group.",
+            description =
+                    "For hosts: changes the number of replicas of a group, and lets the hosts choose where it runs.",
             footer = {"", "Example: ${ROOT-COMMAND-NAME} members replicas 5 --group alice --at h1:7101,h2:7101"})
     static final class Replicas extends Base {
         @Parameters(index = "0", paramLabel = "COUNT", description = "the wanted number of replicas")

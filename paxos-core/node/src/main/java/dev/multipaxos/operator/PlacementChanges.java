@@ -1,9 +1,15 @@
 package dev.multipaxos.operator;
 
+import dev.multipaxos.GroupType;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.operator.remote.PlacementClient;
+import dev.multipaxos.wire.Names;
+import dev.multipaxos.wire.catalog.CatalogCommand;
+import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.proto.ClientProto.HostRequest.HostTask;
 import java.io.IOException;
+import java.util.Collection;
+import java.util.List;
 
 /**
  * Changes where the groups of a host cluster run. One host makes each change on the operator's behalf, with the method
@@ -20,6 +26,35 @@ public final class PlacementChanges {
 
     PlacementChanges(PlacementClient client) {
         this.client = client;
+    }
+
+    /**
+     * Creates a group on the given hosts, unless it exists.
+     *
+     * @param type the name of the group's type
+     * @param group the group's name
+     * @param hosts the ids of 1 to 9 different hosts
+     * @throws IOException if the thread is interrupted
+     */
+    public void create(String type, String group, Collection<Integer> hosts) throws IOException {
+        Names.check("type", type, GroupType.NAME_BYTES_MAX);
+        List<Integer> sorted = GroupEntry.checkHosts(hosts);
+        client.place(
+                Operator.checkName(group),
+                sorted,
+                new CatalogCommand.CreatePlaced(type, group, sorted, GroupEntry.Seed.NONE));
+    }
+
+    /**
+     * Moves a group to the given hosts, on which it then stays.
+     *
+     * @param group the group's name
+     * @param hosts the ids of 1 to 9 different hosts
+     * @throws IOException if the thread is interrupted
+     */
+    public void setHosts(String group, Collection<Integer> hosts) throws IOException {
+        List<Integer> sorted = GroupEntry.checkHosts(hosts);
+        client.place(Operator.checkName(group), sorted, new CatalogCommand.Place(group, sorted));
     }
 
     /**

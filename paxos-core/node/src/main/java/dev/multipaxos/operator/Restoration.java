@@ -2,6 +2,7 @@ package dev.multipaxos.operator;
 
 import dev.multipaxos.GroupType;
 import dev.multipaxos.Limits;
+import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
@@ -9,6 +10,7 @@ import dev.multipaxos.core.RestoreGap;
 import dev.multipaxos.operator.format.GroupNames;
 import dev.multipaxos.operator.restore.BackupSource;
 import dev.multipaxos.operator.restore.HostBackupSource;
+import dev.multipaxos.operator.restore.HostMapping;
 import dev.multipaxos.operator.restore.HostRestore;
 import dev.multipaxos.operator.restore.HostSurvivors;
 import dev.multipaxos.operator.restore.NodeRestore;
@@ -30,6 +32,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -72,6 +75,7 @@ public final class Restoration implements AutoCloseable {
     private boolean allowsDifferentMoments;
     private boolean allowsInconsistent;
     private int alpha;
+    private HostMapping hostMapping = HostMapping.NONE;
 
     private Restoration(RestorePlan plan, @Nullable Selector selector) {
         this.plan = plan;
@@ -390,6 +394,32 @@ public final class Restoration implements AutoCloseable {
     }
 
     /**
+     * Gives the hosts of {@linkplain dev.multipaxos.PaxosGroup#setHosts placed groups} new ids. A placed group is always
+     * restored on its own hosts, so the restore fails if one of those ids is not a host of the new cluster. The other
+     * groups ignore the mapping.
+     *
+     * @param newIds the new id for each old one; an id that is not listed stays the same. If two hosts of a group get
+     *     the same id, the group has one replica fewer. Pass the same mapping when restoring each host
+     * @throws PaxosException.InvalidConfiguration if the old cluster has no host with one of the old ids, or a new id
+     *     is not from 1 to 9,999
+     */
+    public Restoration withHostMapping(Map<Integer, Integer> newIds) {
+        HostMapping mapping = new HostMapping(newIds);
+        List<String> problems = new ArrayList<>(
+                plan instanceof HostRestore hosts
+                        ? hosts.unknownHosts(mapping)
+                        : List.of("the old cluster consists of nodes, so it has no hosts to map"));
+        if (newIds.values().stream().anyMatch(id -> id < 1 || id > HostEntry.ID_MAX)) {
+            problems.add("the new id of a host must be from 1 to " + HostEntry.ID_MAX);
+        }
+        if (!problems.isEmpty()) {
+            throw new PaxosException.InvalidConfiguration(problems);
+        }
+        hostMapping = mapping;
+        return this;
+    }
+
+    /**
      * Restores the data directory of one of the new cluster's initial members.
      *
      * @param node the member's node id
@@ -401,7 +431,8 @@ public final class Restoration implements AutoCloseable {
      * @throws IOException if there is a {@link #shortfall}, the groups are not {@linkplain #isConsistent from one
      *     moment}, the storage is not empty, or a read or write fails. After a failed read or write, no node can start
      *     from the storage, and the storage must be emptied
-     * @throws PaxosException.InvalidConfiguration if the membership or alpha is invalid, or the node is not a member
+     * @throws PaxosException.InvalidConfiguration if the membership or alpha is invalid, the node is not a member,
+     *     or a host of a placed group is not a member
      */
     public void restore(int node, Membership membership, String founding, DurableStorage storage) throws IOException {
         requireUsable();
@@ -415,7 +446,8 @@ public final class Restoration implements AutoCloseable {
                 membership,
                 config(node, isOfHosts() ? GroupBootstrap.catalogMembers(membership) : membership, founding),
                 founding.strip(),
-                keepsSessions);
+                keepsSessions,
+                hostMapping);
         Bytes stored = storage.foundingRecord();
         if (stored == null) {
             throw PortCheck.lacks(storage, "foundingRecord", "a restore");
@@ -458,7 +490,7 @@ public final class Restoration implements AutoCloseable {
         }
         requireUsable();
         try {
-            groups.upload(operator.requests().forGroup(null), hosts);
+            groups.upload(operator.requests().forGroup(null), hosts, hostMapping);
         } catch (PaxosException.Unavailable e) {
             throw Denials.reported(e);
         }
@@ -498,6 +530,10 @@ public final class Restoration implements AutoCloseable {
         }
         if (isOfHosts() && membership.members().stream().anyMatch(member -> member.id() > HostEntry.ID_MAX)) {
             problems.add("the id of a host must be at most " + HostEntry.ID_MAX);
+        }
+        if (plan instanceof HostRestore hosts) {
+            problems.addAll(hosts.problems(
+                    hostMapping, membership.members().stream().map(Member::id).toList()));
         }
         if (founding.isBlank()) {
             problems.add("founding: give the new cluster a name, and use the same name on each member");

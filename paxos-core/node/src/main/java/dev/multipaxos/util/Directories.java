@@ -37,6 +37,18 @@ public final class Directories {
         return files;
     }
 
+    /** {@return the directories below a directory, each before its own subdirectories} */
+    public static List<Path> directories(Path directory) throws IOException {
+        List<Path> directories = new ArrayList<>();
+        for (Path entry : list(directory)) {
+            if (isDirectory(entry)) {
+                directories.add(entry);
+                directories.addAll(directories(entry));
+            }
+        }
+        return directories;
+    }
+
     /** Deletes a file or a tree, if it exists. Symbolic links are not followed. */
     public static void delete(Path path) throws IOException {
         if (isDirectory(path)) {

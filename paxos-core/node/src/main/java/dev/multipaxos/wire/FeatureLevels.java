@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  *     {@code StoreBinding}, which is verified at startup. Level 8 adds {@code ControlMessage.ServiceRequest}. Level 9
  *     adds the second format of the catalog, and operator requests that name a group. Level 10 executes the commands of
  *     a session in order. Level 11 adds format 2 of {@code paxos-ranges}. Level 12 adds flow control. Level 13 adds
- *     {@link #LOCKS}, {@link #SESSIONS} and {@link #REQUEST_SPANS}. Level 14 adds {@link #EXACT_COMMANDS}
+ *     {@link #LOCKS}, {@link #SESSIONS} and {@link #REQUEST_SPANS}. Level 14 adds {@link #EXACT_COMMANDS}. Level 15
+ *     adds {@link #PLACEMENT}
  * @param version the version that the application declares
  * @param valueBytes the maximum command size; 0 means the size set at bootstrap
  * @param frameBytes the maximum frame size; 0 means the size set at bootstrap
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 public record FeatureLevels(int level, int version, int valueBytes, int frameBytes, int enabledLevel) {
 
     /** The feature level of this version of the library. */
-    public static final int KNOWN = 14;
+    public static final int KNOWN = 15;
 
     /** The lowest level that a peer may announce. Stored data may have any level. */
     private static final int PEER_MIN = 12;
@@ -72,6 +73,9 @@ public record FeatureLevels(int level, int version, int valueBytes, int frameByt
 
     /** From this level on, the commands in the log are decoded with {@link dev.multipaxos.Codec#decodeExactly}. */
     public static final FeatureLevels EXACT_COMMANDS = new FeatureLevels(14, 0, 0, 0, 0);
+
+    /** Required of hosts for format 3 of the catalog, which has placed groups and the failures of moves. */
+    public static final FeatureLevels PLACEMENT = new FeatureLevels(15, 0, 0, 0, 0);
 
     /**
      * The level to which every group rises once all its members support it. It enables none of the features of the

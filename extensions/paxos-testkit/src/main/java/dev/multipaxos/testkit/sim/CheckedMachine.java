@@ -43,6 +43,7 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
     private final int node;
     private final int incarnation;
     private final boolean usesEvents;
+    private final boolean hasFiles; // whether the files of this incarnation are left to the next one
     private final @Nullable UpgradeCheck upgradeCheck; // null unless this is a node of an earlier release
     private final List<UpgradeCheck.Input> inputs = new ArrayList<>(); // those of the current slot, for that check
 
@@ -86,7 +87,8 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
         this.random = random;
         this.node = node;
         this.incarnation = incarnation;
-        this.inner = files == null ? workload.machine() : workload.machine(files.next(node, incarnation));
+        this.inner = files == null ? workload.machine() : workload.start(files, node, incarnation);
+        this.hasFiles = files != null;
         String wrapperProblem = MachineLayers.wrapperProblem(inner);
         if (wrapperProblem != null) {
             throw new AssertionError("a member would not start: " + wrapperProblem);
@@ -265,11 +267,11 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
     }
 
     /**
-     * Ends a snapshot test. A non-durable state machine is replaced by the restored copy. A durable state machine is
-     * not replaced, because the copy has a different store.
+     * Ends a snapshot test. A state machine without files is replaced by the restored copy. Any other is not replaced,
+     * because the copy has different files.
      */
     private void finish(SnapshotCheck<C, R> over) {
-        if (!isDurable()) {
+        if (!isDurable() && workload.directory(inner) == null) {
             inner = over.finish(inner);
             restoredAt = over.slot();
         } else {
@@ -422,7 +424,9 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
     void end(boolean cleanShutdown, boolean powerLost) {
         abandonSnapshotCheck();
         workload.leave(copy);
-        if (store == null) {
+        if (hasFiles && workload.directory(inner) instanceof CheckedDirectory directory) {
+            directory.end(cleanShutdown, powerLost, random);
+        } else if (store == null) {
             workload.leave(inner);
         } else if (cleanShutdown) {
             store.stop();

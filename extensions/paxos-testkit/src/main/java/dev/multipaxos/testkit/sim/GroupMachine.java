@@ -35,8 +35,12 @@ abstract class GroupMachine {
         return checker.group(group);
     }
 
+    static long hash(long before, StateMachine.Context at, int what) {
+        return ((before * 31 + at.slot()) * 31 + at.logTime().toEpochMilli()) * 31 + what;
+    }
+
     final void enter(StateMachine.Context at, int what) {
-        hash = ((hash * 31 + at.slot()) * 31 + at.logTime().toEpochMilli()) * 31 + what;
+        hash = hash(hash, at, what);
         checker().executed(++count, new GroupChecker.Line(at.slot(), what, hash), at.logTime());
     }
 }

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.multipaxos.AdmittingStateMachine;
 import dev.multipaxos.Codec;
+import dev.multipaxos.DirectoryStateMachine;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.Snapshot;
@@ -245,13 +246,29 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
         return machine;
     }
 
+    /** {@return a new state machine for an incarnation of a node} One that saves directories has loaded an empty one. */
+    StateMachine<C, R> start(Store files, int node, int incarnation) {
+        Place place = files.next(node, incarnation);
+        StateMachine<C, R> machine = machine(place);
+        if (machine instanceof DirectoryStateMachine<C, R> saving) {
+            places.directories().put(machine, new CheckedDirectory(this, saving, files, place));
+        }
+        return machine;
+    }
+
+    /** {@return the checks of an open state machine that saves directories; null for any other} */
+    @Nullable
+    CheckedDirectory directory(@Nullable StateMachine<C, R> machine) {
+        return places.directories().get(machine);
+    }
+
     /**
      * {@return a new state machine that belongs to no node} A durable state machine is wrapped, so that the caller can
      * use it like an ordinary one.
      */
     StateMachine<C, R> machine() {
         Store files = new Store(this, 0);
-        StateMachine<C, R> machine = machine(files.next(0, 1));
+        StateMachine<C, R> machine = start(files, 0, 1);
         return machine instanceof DurableStateMachine<C, R> durable
                 ? new StandaloneStore<>(this, files, durable)
                 : machine;
@@ -261,6 +278,8 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
     void leave(@Nullable StateMachine<C, R> machine) {
         if (machine instanceof StandaloneStore<C, R> standaloneStore) {
             standaloneStore.close();
+        } else if (directory(machine) instanceof CheckedDirectory directory) {
+            directory.leave();
         }
     }
 
@@ -333,7 +352,8 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
     }
 
     Snapshot capture(StateMachine<C, R> machine, Supplier<String> owner) {
-        return guard(() -> "snapshot: capturing it: " + owner.get(), machine::snapshot);
+        Snapshot snapshot = guard(() -> "snapshot: capturing it: " + owner.get(), machine::snapshot);
+        return directory(machine) instanceof CheckedDirectory directory ? directory.checked(snapshot, owner) : snapshot;
     }
 
     Bytes write(Snapshot snapshot, Supplier<String> owner) {
@@ -356,6 +376,9 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
     void restore(StateMachine<C, R> machine, long slot, Bytes snapshot, Supplier<String> owner) {
         if (machine instanceof StandaloneStore<C, R> standaloneStore) {
             standaloneStore.install(slot, snapshot);
+            return;
+        } else if (directory(machine) instanceof CheckedDirectory directory) {
+            directory.load(snapshot, owner);
             return;
         }
         guard(() -> "snapshot: restoring it: " + owner.get(), () -> {

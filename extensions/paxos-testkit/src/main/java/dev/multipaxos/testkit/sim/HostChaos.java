@@ -161,6 +161,8 @@ final class HostChaos<H extends SimulatedHost> extends Chaos<H> {
         if (free.isEmpty() || random().nextInt(3) == 0) {
             int rebuilt = swarm.losesData() ? swarm.lossyHost() : other;
             at.calls().move(name, rebuilt, rebuilt);
+        } else if (world.placed.has(name)) {
+            world.placed.move(at, name, entry.hosts().size(), random());
         } else {
             at.calls().move(name, any(entry.hosts()), any(free).id);
         }
@@ -169,7 +171,9 @@ final class HostChaos<H extends SimulatedHost> extends Chaos<H> {
     private void resize(H at) {
         GroupEntry entry = at.runtime().catalog().group(name);
         int replicas = swarm.replicas(random());
-        if (entry != null && entry.wanted() != replicas) {
+        if (world.placed.has(name)) {
+            world.placed.move(at, name, replicas, random());
+        } else if (entry != null && entry.wanted() != replicas) {
             at.calls()
                     .setReplicas(name, replicas)
                     .thenRun(() -> world.observer().hit(Situation.GROUP_RESIZED));

@@ -80,6 +80,11 @@ final class HostInvariantChecker {
         return requireNonNull(groups.get(id), "no host has opened the group");
     }
 
+    /** {@return every group that a host has ever opened} */
+    List<GroupChecker> groups() {
+        return List.copyOf(groups.values());
+    }
+
     List<GroupChecker.Line> history(int group) {
         return group(group).history();
     }

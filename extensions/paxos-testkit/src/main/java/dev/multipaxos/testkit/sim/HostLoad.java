@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit.sim;
 
+import dev.multipaxos.GroupType;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -61,7 +62,10 @@ final class HostLoad {
 
     private CompletableFuture<Integer> create(SimulatedHost at, String name) {
         int replicas = random.nextInt(4) > 0 ? Math.min(HostSwarm.REPLICAS, swarm.hosts()) : swarm.replicas(random);
-        return at.calls().create(world.typeFor(at, name, random), name, replicas);
+        GroupType<?, ?, ?> type = world.typeFor(at, name, random);
+        return world.placed.has(name)
+                ? world.placed.create(at, type, name, replicas, random)
+                : at.calls().create(type, name, replicas);
     }
 
     /** Makes calls until the injection of faults ends. */
@@ -76,6 +80,7 @@ final class HostLoad {
     }
 
     private void round() {
+        world.placed.check();
         if (rounds++ % ROUNDS_PER_SECOND == 0) {
             boolean all = names.size() >= HostSwarm.MANY_GROUPS && (rounds == 1 || random.nextBoolean());
             busy = names.stream().filter(name -> all || random.nextBoolean()).toList();

@@ -231,6 +231,7 @@ final class HostRecovery {
                         "a host joins",
                         SimulatedHosts.TIMEOUT,
                         () -> heir.runtime().catalog().host(heir.id) != null);
+                world.placed.replace(host.id, heir);
                 world.awaitSuccess(world.retire(heir, host.id));
             }
         }
@@ -252,6 +253,7 @@ final class HostRecovery {
                     () -> "replicas: a group's final number of replicas differs from its target: " + groups());
             return isPlaced;
         });
+        world.placed.check();
     }
 
     /**

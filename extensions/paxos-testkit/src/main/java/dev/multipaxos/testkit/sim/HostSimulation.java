@@ -57,6 +57,7 @@ final class HostSimulation implements SimulationRun {
     @Override
     public Result run(long millis, @Nullable FreezePlan freeze) {
         List<String> names = world.define(workloads, swarm.groups());
+        world.placed.select(Swarm.placesGroups(seed) ? names : List.of());
         world.bootstrap(swarm.hosts());
         HostLoad calls = new HostLoad(world, swarm, names, config.commandsMax());
         load = calls;

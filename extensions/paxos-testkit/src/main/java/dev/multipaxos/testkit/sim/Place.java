@@ -6,9 +6,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The location in which one simulated state machine stores its files. It is intended for a {@link
- * dev.multipaxos.DurableStateMachine}, whose state survives a restart of the node.
+ * dev.multipaxos.DurableStateMachine} or a {@link dev.multipaxos.DirectoryStateMachine}. The latter finds its files
+ * after a crash as they were, and after a power loss shortened or missing; messages about it begin with "directory:".
  *
- * <p>The simulation injects these events:
+ * <p>For a {@code DurableStateMachine}, the simulation injects these events:
  *
  * <ul>
  *   <li><b>The process ends.</b> The next start finds all files as they were at that moment, which may be in the middle

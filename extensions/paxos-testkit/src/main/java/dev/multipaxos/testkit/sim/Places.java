@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.IdentityHashMap;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -23,6 +24,12 @@ final class Places {
     private @Nullable Path root;
     private int made;
     private final Set<AutoCloseable> open = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final Map<StateMachine<?, ?>, CheckedDirectory> directories = new IdentityHashMap<>();
+
+    /** {@return the checks of each open state machine that saves directories} */
+    Map<StateMachine<?, ?>, CheckedDirectory> directories() {
+        return directories;
+    }
 
     /** Registers a state machine that has opened a store. */
     void opens(StateMachine<?, ?> machine) {
@@ -33,6 +40,7 @@ final class Places {
 
     /** Closes a state machine if it is closeable and open. */
     void close(StateMachine<?, ?> machine) throws Exception {
+        directories.remove(machine);
         if (machine instanceof AutoCloseable closeable && open.remove(closeable)) {
             closeable.close();
         }

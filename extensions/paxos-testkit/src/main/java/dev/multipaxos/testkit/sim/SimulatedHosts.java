@@ -54,6 +54,7 @@ abstract class SimulatedHosts<H extends SimulatedHost> extends SimulatedCluster<
     final SplittableRandom random;
     final HostInvariantChecker witness;
     final SimulatedNetwork network;
+    final PlacedGroups placed = new PlacedGroups(this);
 
     // A host reads these settings when it starts.
     Timing timing = Timing.defaults();

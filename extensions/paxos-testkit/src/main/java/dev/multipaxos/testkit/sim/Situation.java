@@ -238,6 +238,8 @@ public enum Situation {
     MOVE_CANCELLED,
     /** A change of a group's number of replicas was completed. */
     GROUP_RESIZED,
+    /** A group has moved to the hosts that the application named. */
+    GROUP_PLACED,
     /** A host opened a group that has the name of a removed group. */
     GROUP_CREATED_AGAIN,
     /** A retired host was removed from the cluster, and stopped. */

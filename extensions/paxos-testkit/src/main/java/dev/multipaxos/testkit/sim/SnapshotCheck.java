@@ -1,6 +1,7 @@
 package dev.multipaxos.testkit.sim;
 
 import dev.multipaxos.CheckpointStateMachine;
+import dev.multipaxos.DirectoryStateMachine;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.StateMachine.Context;
@@ -83,7 +84,7 @@ final class SnapshotCheck<C, R extends @Nullable Object> {
     private final Context at; // the context of the last command
     private final OptionalLong digest;
     private final Snapshot late;
-    private final StateMachine<C, R> restored; // runs alongside the original
+    private StateMachine<C, R> restored; // runs alongside the original
     private final Tried tried; // how the restored machine reached its state
     private final List<Happened> happened = new ArrayList<>();
 
@@ -131,7 +132,8 @@ final class SnapshotCheck<C, R extends @Nullable Object> {
         workload.restore(machine, slot, snapshot, owner);
         OptionalLong restoredDigest = workload.digest(machine, at, owner);
         // A storage engine may skip a digest for a reason outside its state, such as a compaction that is still due.
-        boolean isSkipped = machine instanceof CheckpointStateMachine && (digest.isEmpty() || restoredDigest.isEmpty());
+        boolean isSkipped = (machine instanceof CheckpointStateMachine || machine instanceof DirectoryStateMachine)
+                && (digest.isEmpty() || restoredDigest.isEmpty());
         workload.check(
                 isSkipped || restoredDigest.equals(digest),
                 () -> "digest: at " + owner.get() + " it was " + digest + "; " + how + " has " + restoredDigest
@@ -272,6 +274,8 @@ final class SnapshotCheck<C, R extends @Nullable Object> {
         happened.forEach(each -> checkSameBehavior(next, each, late));
         if (restored instanceof StandaloneStore<C, R> stored) {
             checkRecovery(stored);
+        } else if (workload.directory(restored) instanceof CheckedDirectory directory) {
+            checkRecovery(directory);
         }
         return next;
     }
@@ -286,6 +290,16 @@ final class SnapshotCheck<C, R extends @Nullable Object> {
         happened.stream()
                 .filter(each -> each.at().slot() > held)
                 .forEach(each -> checkSameBehavior(stored, each, again));
+    }
+
+    /** Crashes the copy, whose files are ahead of the save. It must load the save, and repeat the later inputs. */
+    private void checkRecovery(CheckedDirectory directory) {
+        Tried again = new Tried(
+                "directory: saved at ",
+                "after a crash, a state machine that has loaded the save",
+                ". `load` must replace all live data");
+        restored = restored(directory.afterPowerLoss(workload, new SplittableRandom(slot)), early, again.how);
+        happened.forEach(each -> checkSameBehavior(restored, each, again));
     }
 
     /** Ends the test without a result. */

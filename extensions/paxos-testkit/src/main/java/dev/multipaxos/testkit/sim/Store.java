@@ -1,6 +1,12 @@
 package dev.multipaxos.testkit.sim;
 
+import dev.multipaxos.util.Directories;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -63,6 +69,22 @@ final class Store {
         if (powerLost) { // after a power loss, no older state can reappear
             places.delete(isOlder ? null : earlier);
             earlier = null;
+        }
+    }
+
+    /** After {@link #end}, deletes or shortens some files, as a power loss may do to files that were never fsynced. */
+    void tear(SplittableRandom random) {
+        try {
+            for (Path file : files == null ? List.<Path>of() : Directories.files(files)) {
+                if (random.nextInt(4) == 0) {
+                    Files.delete(file);
+                } else if (random.nextBoolean()) {
+                    byte[] all = Files.readAllBytes(file);
+                    Files.write(file, Arrays.copyOf(all, random.nextInt(all.length + 1)));
+                }
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException("the files of a simulated state machine cannot be changed: " + e, e);
         }
     }
 

@@ -359,6 +359,11 @@ record Swarm(
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 8)).nextInt(4) > 0;
     }
 
+    /** Decides whether a run of hosts has {@linkplain PlacedGroups placed groups}. */
+    static boolean placesGroups(long seed) {
+        return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 31)).nextBoolean();
+    }
+
     /** Decides whether the built-in workload of standalone nodes keeps its state in a store. */
     static boolean hasStore(long seed) {
         return (seed < 0 || seed > RECORDED_MAX) && new SplittableRandom(Long.rotateLeft(seed, 20)).nextInt(8) == 0;

@@ -103,7 +103,7 @@ final class WorkloadHosts extends SimulatedHosts<WorkloadHost> {
         boolean isStored = probe instanceof StandaloneStore;
         if (workload instanceof GroupWorkload<?, ?> declared) {
             guarded.check(
-                    declared.type().isStored() == isStored,
+                    (declared.type().isStored() && !declared.type().savesDirectories()) == isStored,
                     () -> "factory: " + declared.type()
                             + " must be declared with GroupType.stored if, and only if, its state machine is a DurableStateMachine");
         }

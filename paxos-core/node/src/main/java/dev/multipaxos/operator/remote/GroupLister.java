@@ -66,7 +66,8 @@ public final class GroupLister {
                                 row.hosts(),
                                 row.moving(),
                                 row.preferred(),
-                                row.replica().isEmpty() ? null : StatusText.readGroup(row.replica())));
+                                row.replica().isEmpty() ? null : StatusText.readGroup(row.replica()),
+                                row.placed()));
                     }
                     return page.next() > group
                             ? readAfter(page.next())

@@ -26,24 +26,32 @@ public final class PlacementClient {
 
     /** Creates a group for a restore. The group does not start until its data has been uploaded. */
     public void createSeeded(CatalogCommand.Create create) throws IOException {
-        run(HostTask.CREATE_SEEDED, create.name(), 0, 0, CatalogCodec.encode(create));
+        run(HostTask.CREATE_SEEDED, create.name(), 0, 0, CatalogCodec.encode(create), List.of());
+    }
+
+    /** Sends a command that creates a group on the given hosts, or moves it to them. */
+    public void place(String group, List<Integer> hosts, CatalogCommand command) throws IOException {
+        run(HostTask.PLACE, group, 0, 0, CatalogCodec.encode(command), hosts);
     }
 
     public AdminResponse run(HostTask task, String group, int host, int number) throws IOException {
-        return run(task, group, host, number, Bytes.EMPTY);
+        return run(task, group, host, number, Bytes.EMPTY, task == HostTask.MOVE ? List.of(number) : List.of());
     }
 
-    private AdminResponse run(HostTask task, String group, int host, int number, Bytes body) throws IOException {
+    private AdminResponse run(HostTask task, String group, int host, int number, Bytes body, List<Integer> destinations)
+            throws IOException {
         ClusterSurvey survey = probe.survey(id -> false, false);
         if (!probe.isCatalog()) {
             throw new PaxosException.NotExecuted("the members are standalone nodes, not hosts");
         }
         List<Integer> ids =
                 survey.members().stream().map(ClusterSurvey.Entry::id).toList();
-        if (task == HostTask.MOVE && !ids.contains(number)) {
-            // Fail now. Otherwise the host that runs the move would assume that the destination is still joining, and
-            // would wait for it until the deadline.
-            throw new PaxosException.NotExecuted("there is no host " + number + "; the hosts are " + ids);
+        for (int destination : destinations) {
+            if (!ids.contains(destination)) {
+                // Fail now. Otherwise the host that runs the move would assume that the destination is still joining,
+                // and would wait for it until the deadline.
+                throw new PaxosException.NotExecuted("there is no host " + destination + "; the hosts are " + ids);
+            }
         }
         String address = selectHost(survey, host);
         AdminResponse response;

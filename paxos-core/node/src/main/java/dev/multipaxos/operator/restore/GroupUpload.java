@@ -52,6 +52,7 @@ public final class GroupUpload implements HostSource.Destination {
     private final ClusterProbe probe;
     private final HostSource source;
     private final Group group;
+    private final HostMapping mapping;
     private final String name;
     private final GroupEntry.Seed seed;
     private final long upload = ThreadLocalRandom.current().nextLong();
@@ -64,7 +65,8 @@ public final class GroupUpload implements HostSource.Destination {
     private long index;
     private long lastSlot;
 
-    GroupUpload(AdminClient requests, List<String> hosts, HostSource source, Group group) {
+    GroupUpload(AdminClient requests, List<String> hosts, HostSource source, Group group, HostMapping mapping) {
+        this.mapping = mapping;
         this.probe = new ClusterProbe(requests, hosts);
         this.source = source;
         this.group = group;
@@ -79,11 +81,7 @@ public final class GroupUpload implements HostSource.Destination {
     void run() throws IOException {
         boolean existed = find() != null;
         checkLimits();
-        int replicas = group.entry().wanted();
-        boolean isDefault = replicas == GroupEntry.REPLICAS_DEFAULT;
-        new PlacementClient(probe, moves -> {})
-                .createSeeded(new CatalogCommand.Create(
-                        group.entry().type(), name, isDefault ? 1 : replicas, List.of(), isDefault, seed));
+        create();
         GroupInfo created = find();
         if (created == null) {
             throw new PaxosException.Unavailable(GroupNames.quote(name) + " was removed during the restore");
@@ -111,6 +109,24 @@ public final class GroupUpload implements HostSource.Destination {
                     + String.join("\n  ", failures.values())
                     + "\nThe group serves calls only if a majority of its hosts have the data. Repeat the restore, or"
                     + " remove the group");
+        }
+    }
+
+    private void create() throws IOException {
+        PlacementClient client = new PlacementClient(probe, moves -> {});
+        GroupEntry old = group.entry();
+        if (old.isPlaced()) {
+            List<Integer> hosts = mapping.hostsOf(old);
+            try {
+                client.place(name, hosts, new CatalogCommand.CreatePlaced(old.type(), name, hosts, seed));
+            } catch (PaxosException.NotExecuted e) {
+                throw new PaxosException.NotExecuted(e.getMessage() + ". The group is placed on the old hosts "
+                        + old.hosts() + "; --map-hosts OLD=NEW,… (Restoration.withHostMapping) gives them other ids");
+            }
+        } else {
+            boolean isDefault = old.wanted() == GroupEntry.REPLICAS_DEFAULT;
+            client.createSeeded(new CatalogCommand.Create(
+                    old.type(), name, isDefault ? 1 : old.wanted(), List.of(), isDefault, seed));
         }
     }
 

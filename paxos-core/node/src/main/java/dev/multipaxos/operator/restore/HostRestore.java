@@ -17,10 +17,13 @@ import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.HostEntry;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -71,12 +74,50 @@ public final class HostRestore implements RestorePlan {
     }
 
     /** Restores one group into a running cluster. The plan must contain exactly one group. */
-    public void upload(AdminClient requests, List<String> hosts) throws IOException {
+    public void upload(AdminClient requests, List<String> hosts, HostMapping mapping) throws IOException {
         if (restored().size() != 1) {
             throw new IOException("nothing was restored: a running cluster receives one group at a time, but there are "
                     + restored().size() + ". Select one (--group)");
         }
-        new GroupUpload(requests, hosts, source, restored().get(0)).run();
+        new GroupUpload(requests, hosts, source, restored().get(0), mapping).run();
+    }
+
+    /** {@return what is wrong with a mapping, given the ids of the new hosts} */
+    public List<String> problems(HostMapping mapping, List<Integer> newHosts) {
+        List<String> problems = new ArrayList<>();
+        new TreeSet<>(mapping.newIds().values())
+                .stream()
+                        .filter(host -> !newHosts.contains(host))
+                        .forEach(host ->
+                                problems.add("the mapping names host " + host + ", but the new hosts are " + newHosts));
+        List<Group> homeless = restored().stream()
+                .filter(group -> group.entry().isPlaced() && !newHosts.containsAll(mapping.hostsOf(group.entry())))
+                .toList();
+        if (problems.isEmpty() && !homeless.isEmpty()) {
+            List<Integer> missing = homeless.stream()
+                    .flatMap(group -> group.entry().hosts().stream())
+                    .filter(host -> !newHosts.contains(mapping.of(host)))
+                    .distinct()
+                    .sorted()
+                    .toList();
+            problems.add(GroupNames.quote(homeless.getFirst().report().name())
+                    + (homeless.size() == 1 ? " is" : " and " + (homeless.size() - 1) + " more are")
+                    + " placed on the old hosts " + missing + ", but the new hosts are " + newHosts
+                    + ": give those hosts new ids with --map-hosts OLD=NEW,… (Restoration.withHostMapping)");
+        }
+        return problems;
+    }
+
+    /** {@return a problem for each old id of a mapping that is probably a typing mistake} */
+    public List<String> unknownHosts(HostMapping mapping) {
+        Set<Integer> old = new TreeSet<>();
+        oldMembership().members().forEach(host -> old.add(host.id()));
+        source.groups().forEach(group -> old.addAll(group.entry().hosts()));
+        return new TreeSet<>(mapping.newIds().keySet())
+                .stream()
+                        .filter(host -> !old.contains(host))
+                        .map(host -> "the mapping names the old host " + host + ", but the old hosts are " + old)
+                        .toList();
     }
 
     public boolean isConsistent() {
@@ -158,7 +199,8 @@ public final class HostRestore implements RestorePlan {
             throw new IOException(storage + " does not implement trimGroups, which a host requires");
         }
         List<Group> restored = restored();
-        RestoredCatalog catalog = new RestoredCatalog(source, oldMembership(), target.membership(), restored);
+        RestoredCatalog catalog =
+                new RestoredCatalog(source, oldMembership(), target.membership(), target.hosts(), restored);
         OfflineJournal journal = OfflineJournal.forWriting(storage);
         BootstrapConfig record = target.open(
                 journal.catalog(),

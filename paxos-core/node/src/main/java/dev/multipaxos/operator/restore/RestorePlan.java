@@ -18,9 +18,15 @@ public interface RestorePlan extends Closeable {
      * for the {@linkplain BootstrapConfig.Origin origin}, which identifies the restored data.
      *
      * @param founding the name that the operator has given to the new cluster
+     * @param hosts the new ids of the hosts of placed groups
      */
     public record Target(
-            int node, Membership membership, BootstrapConfig config, String founding, boolean keepsSessions) {
+            int node,
+            Membership membership,
+            BootstrapConfig config,
+            String founding,
+            boolean keepsSessions,
+            HostMapping hosts) {
 
         /** Opens an empty storage for this member, and returns its complete bootstrap configuration. */
         BootstrapConfig open(DurableStorage storage, BootstrapConfig.Origin origin) throws IOException {

@@ -24,7 +24,8 @@ import java.util.stream.Collectors;
 
 /**
  * Builds the catalog of a restored cluster of hosts. If the new hosts have the ids and zones of the old hosts, each
- * group keeps its hosts. Otherwise the replicas are spread over the zones, and then evenly over the hosts.
+ * group keeps its hosts. Otherwise the replicas are spread over the zones, and then evenly over the hosts. A placed
+ * group always keeps its hosts, under their new ids.
  *
  * <p>The catalog lists no hosts, because each host adds itself when it first starts. The groups get new ids, because a
  * state machine's database is named after such an id. With a reused id, a new database could get the same name as one
@@ -37,7 +38,8 @@ final class RestoredCatalog {
     private final Map<Integer, GroupEntry> entries = new LinkedHashMap<>(); // By the id in the old cluster.
     private int lastNumber;
 
-    RestoredCatalog(HostSource source, Membership oldHosts, Membership newHosts, List<Group> groups) {
+    RestoredCatalog(
+            HostSource source, Membership oldHosts, Membership newHosts, HostMapping mapping, List<Group> groups) {
         this.old = source.catalog();
         this.hosts = newHosts.members();
         this.lastNumber = source.lastNumber();
@@ -45,13 +47,19 @@ final class RestoredCatalog {
         boolean isSame = zones.equals(oldHosts.members().stream().collect(Collectors.toMap(Member::id, Member::zone)));
         for (Group group : groups) {
             GroupEntry was = group.entry();
-            List<Integer> placed =
-                    isSame && zones.keySet().containsAll(was.hosts()) ? was.hosts() : place(was.wanted());
+            List<Integer> placed;
+            int preferred;
+            if (was.isPlaced()) {
+                placed = mapping.hostsOf(was);
+                preferred = mapping.of(was.preferred());
+            } else {
+                placed = isSame && zones.keySet().containsAll(was.hosts()) ? was.hosts() : place(was.wanted());
+                preferred = isSame ? was.preferred() : 0;
+            }
             placed.forEach(host -> load.merge(host, 1, Integer::sum));
             GroupEntry entry = GroupEntry.bootstrapped(
                     ++lastNumber, was.type(), group.report().name(), placed, was.replicas());
-            entries.put(
-                    was.id(), isSame && placed.contains(was.preferred()) ? entry.preferring(was.preferred()) : entry);
+            entries.put(was.id(), placed.contains(preferred) ? entry.preferring(preferred) : entry);
         }
     }
 
@@ -80,6 +88,9 @@ final class RestoredCatalog {
         ByteArrayOutputStream state = new ByteArrayOutputStream();
         CatalogCodec.write(new CatalogCodec.State(lastNumber, List.of(), List.copyOf(entries.values()), true), state);
         FeatureLevels levels = old.levels().raisedTo(FeatureLevels.HOSTS);
+        if (entries.values().stream().anyMatch(GroupEntry::isPlaced)) {
+            levels = levels.raisedTo(FeatureLevels.PLACEMENT);
+        }
         try (HistoryWriter writer = new HistoryWriter(storage, record, new HistoryWriter.Syncer())) {
             writer.beginSnapshot(
                     new SnapshotPart.Header(old.slot(), old.logTimeMillis(), old.logTimeMillis(), 1, 0, levels, null));

@@ -12,6 +12,7 @@ import dev.multipaxos.runtime.cluster.startup.PortCheck;
 import dev.multipaxos.runtime.cluster.startup.RecordedStores;
 import dev.multipaxos.runtime.replication.journal.JournalMetadata;
 import dev.multipaxos.runtime.replication.journal.LogExtent;
+import dev.multipaxos.runtime.state.checkpoint.SavedSnapshots;
 import dev.multipaxos.runtime.state.execution.SnapshotInput;
 import dev.multipaxos.spi.DurableStorage;
 import dev.multipaxos.spi.SnapshotStore;
@@ -47,6 +48,7 @@ public final class SurvivorSource implements RestoreSource {
     private static final int READ_BYTES = 4 << 20;
 
     private final DurableStorage storage;
+    private final SnapshotStore snapshots;
     private final SalvagedStorage whole; // On a host, the storage that all groups share.
     private final BootstrapConfig bootstrapConfig;
     private final int node;
@@ -64,6 +66,7 @@ public final class SurvivorSource implements RestoreSource {
     private final long timeMillis;
     private final boolean lostVotes; // Whether the journal shows that it held slots after the last restorable one.
     private final boolean hasDiverged;
+    private String damage = ""; // Why a snapshot cannot be used, for the end of a sentence.
 
     /**
      * Opens a data directory in the same way as a starting node does, so the directory must not be in use.
@@ -144,6 +147,7 @@ public final class SurvivorSource implements RestoreSource {
             SurvivingStores stores)
             throws IOException {
         this.storage = storage;
+        this.snapshots = new SavedSnapshots(storage.snapshots());
         this.whole = whole;
         this.bootstrapConfig = bootstrapConfig;
         this.node = replica.node();
@@ -156,7 +160,7 @@ public final class SurvivorSource implements RestoreSource {
         Votes votes = new Votes();
         storage.replay(votes);
         long needed = Math.max(storage.trimmedUpTo(group), votes.installed);
-        this.snapshot = newest(storage.snapshots(), needed, votes);
+        this.snapshot = newest(needed, votes);
         this.store = findStore(stores, replica, needed);
         this.snapshotTimeMillis = store != null ? store.timeMillis() : snapshot == null ? 0 : timeOf(snapshot);
         this.slots = votes.slots;
@@ -195,9 +199,9 @@ public final class SurvivorSource implements RestoreSource {
      * snapshot's slot. Such a snapshot came from a member that was further ahead. It is more reliable than this
      * member's votes, because those votes may be for values that were never chosen.
      */
-    private SnapshotStore.@Nullable Id newest(SnapshotStore snapshots, long needed, Votes votes) throws IOException {
-        SnapshotStore.Id counts = intact(snapshots, true);
-        SnapshotStore.Id onTrial = intact(snapshots, false);
+    private SnapshotStore.@Nullable Id newest(long needed, Votes votes) throws IOException {
+        SnapshotStore.Id counts = intact(true);
+        SnapshotStore.Id onTrial = intact(false);
         long slot = counts == null ? 0 : counts.slot();
         boolean isLess =
                 slot < needed || (onTrial != null && onTrial.slot() > Math.min(votes.chosenUpTo, votes.lastFrom(slot)));
@@ -205,7 +209,7 @@ public final class SurvivorSource implements RestoreSource {
     }
 
     /** {@return the newest verified or unverified snapshot; null if there is none, or if it is corrupt} */
-    private SnapshotStore.@Nullable Id intact(SnapshotStore snapshots, boolean isVerified) throws IOException {
+    private SnapshotStore.@Nullable Id intact(boolean isVerified) throws IOException {
         try {
             SnapshotStore.Id id = isVerified ? snapshots.latest(group) : snapshots.onTrial(group);
             if (id != null) {
@@ -216,7 +220,8 @@ public final class SurvivorSource implements RestoreSource {
             if (e.code() != StorageException.Code.DAMAGED) {
                 throw e;
             }
-            return null; // The storage has logged the file. The other snapshot, the log or a store may have the state.
+            damage = "; " + e.getMessage();
+            return null; // The other snapshot, the log or a store may have the state.
         }
     }
 
@@ -253,7 +258,7 @@ public final class SurvivorSource implements RestoreSource {
         }
         throw new IOException(
                 storage + " contains the log from slot " + (needed + 1)
-                        + " but no snapshot of the earlier slots, and " + problem
+                        + " but no snapshot of the earlier slots, and " + problem + damage
                         + ". If the state is in a store, specify its directory (--store). A store other than RocksDB or SQL"
                         + " needs its state machine: pass that to Restoration as SurvivingStores. Otherwise use another member or a backup");
     }
@@ -335,7 +340,7 @@ public final class SurvivorSource implements RestoreSource {
     }
 
     private InputStream open(SnapshotStore.Id id) throws IOException {
-        SnapshotStore.Reader reader = storage.snapshots().open(id);
+        SnapshotStore.Reader reader = snapshots.open(id);
         if (reader == null) {
             throw new StorageException(
                     StorageException.Code.MISSING_FILE,

@@ -75,7 +75,7 @@ final class ApplyAssembly {
     }
 
     private static SnapshotStore snapshotStore(GroupContext context) {
-        SnapshotStore files = context.settings().storage().snapshots();
+        SnapshotStore files = context.snapshots();
         return context.settings().stateMachine() instanceof CheckpointStateMachine<?, ?> machine
                 ? new CheckpointStore(machine, files, context.time())
                 : files;

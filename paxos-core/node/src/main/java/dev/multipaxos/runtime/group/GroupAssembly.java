@@ -43,6 +43,7 @@ import dev.multipaxos.runtime.state.divergence.DivergenceDetector;
 import dev.multipaxos.runtime.state.execution.Applier;
 import dev.multipaxos.runtime.state.execution.Execution;
 import dev.multipaxos.runtime.state.execution.SlotExecution;
+import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.util.OneLineLog;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -195,6 +196,10 @@ public final class GroupAssembly {
 
     public LogReader reader() {
         return parts.protocol().reader;
+    }
+
+    SnapshotStore snapshotStore() {
+        return parts.apply().snapshotStore;
     }
 
     public SnapshotJob snapshotJob() {

@@ -10,6 +10,7 @@ import dev.multipaxos.runtime.group.environment.Environment;
 import dev.multipaxos.runtime.replication.peer.NodeIdentity;
 import dev.multipaxos.runtime.replication.snapshot.Snapshots;
 import dev.multipaxos.runtime.state.execution.Execution;
+import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.wire.FeatureLevels;
 
 /**
@@ -18,6 +19,7 @@ import dev.multipaxos.wire.FeatureLevels;
  *
  * @param wiring the connections between the components, which a simulation can intercept
  * @param execution the state machine after the replay
+ * @param snapshots the store from which the member has started
  * @param replayNanos how long the replay took
  */
 record GroupContext(
@@ -26,6 +28,7 @@ record GroupContext(
         Wiring wiring,
         NodeIdentity identity,
         Execution<?, ?> execution,
+        SnapshotStore snapshots,
         Mailbox<EventDispatcher> mailbox,
         TimeSource time,
         TurnClock clock,

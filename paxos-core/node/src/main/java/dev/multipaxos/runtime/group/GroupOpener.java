@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.group;
 
+import dev.multipaxos.DirectoryStateMachine;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.base.config.GroupConfig;
 import dev.multipaxos.runtime.base.loop.Mailbox;
@@ -12,6 +13,9 @@ import dev.multipaxos.runtime.cluster.startup.StorageRecovery;
 import dev.multipaxos.runtime.group.environment.Environment;
 import dev.multipaxos.runtime.replication.journal.CorruptionReporter;
 import dev.multipaxos.runtime.replication.peer.BootstrapCheck;
+import dev.multipaxos.runtime.replication.snapshot.HostedSnapshots;
+import dev.multipaxos.runtime.state.checkpoint.SaveStore;
+import dev.multipaxos.runtime.state.checkpoint.StoreOwner;
 import dev.multipaxos.runtime.state.divergence.BuildFingerprint;
 import dev.multipaxos.runtime.state.execution.ChosenMembers;
 import dev.multipaxos.runtime.state.execution.ClusterFeatureLevels;
@@ -21,6 +25,7 @@ import dev.multipaxos.runtime.state.execution.ResultSink;
 import dev.multipaxos.runtime.state.execution.SlotExecution;
 import dev.multipaxos.runtime.state.session.Sessions;
 import dev.multipaxos.spi.DurableStorage;
+import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.wire.BootstrapConfig;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -114,17 +119,29 @@ public final class GroupOpener {
             progress.beforeReplay().accept(execution);
             SlotExecution slots = wiring.execution(execution);
             Mailbox<EventDispatcher> mailbox = new Mailbox<>(settings.limits().arrivingBytes());
-            storage.watch(new CorruptionReporter(settings.group(), mailbox));
+            CorruptionReporter corruption = new CorruptionReporter(settings.group(), mailbox);
+            storage.watch(corruption);
             TimeSource time = wiring.time();
+            SnapshotStore snapshots = storage.snapshots();
+            if (settings.stateMachine() instanceof DirectoryStateMachine<C, R> machine) {
+                if (snapshots instanceof HostedSnapshots hosted) {
+                    hosted.keepFallbacks();
+                }
+                StoreOwner owner = new StoreOwner(identity.storageId(), environment.store());
+                snapshots =
+                        new SaveStore(machine, owner, settings.group(), snapshots, corruption::snapshotDamaged, time);
+            }
             TimedReplay replay = new TimedReplay(slots, time);
-            RecoveredState recovered = new StorageRecovery(settings, start, execution, replay, progress.executed())
-                    .recover(identity, time);
+            RecoveredState recovered = new StorageRecovery(
+                            settings, start, execution, snapshots, replay, progress.executed())
+                    .recover(identity, environment::isStoreInUse, time);
             GroupContext context = new GroupContext(
                     settings,
                     environment,
                     wiring,
                     recovered.identity(),
                     execution,
+                    snapshots,
                     mailbox,
                     time,
                     new TurnClock(time),

@@ -69,6 +69,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -126,11 +127,19 @@ public final class GroupRuntime<C, R> {
                 assembly.identity().bootstrapConfig().valueBytesMax());
         this.callbacks = environment.callbacks(assembly.apply(), assembly.snapshotJob());
         this.marker = new VolumeMarker(environment.isHosted() ? null : settings.options().requireMarker);
-        this.storeFiles = !environment.isHosted() && settings.stateMachine() instanceof StoreReporter reporter
-                ? new StoreFileCheck(() -> List.of(List.of(reporter)), callbacks::execute, time::nanoTime)
+        this.storeFiles = !environment.isHosted() && settings.stateMachine() instanceof StoreReporter
+                ? new StoreFileCheck(() -> List.of(storeReporters()), callbacks::execute, time::nanoTime)
                 : null;
         this.workProblems = environment.isHosted() ? null : new WorkProblems();
         this.statusCollector = new StatusCollector(this, settings, environment, time);
+    }
+
+    /** {@return the state machine and the store of its saves, as far as they report on files} */
+    public List<StoreReporter> storeReporters() {
+        return Stream.of(settings.stateMachine(), assembly.snapshotStore())
+                .filter(StoreReporter.class::isInstance)
+                .map(StoreReporter.class::cast)
+                .toList();
     }
 
     /** {@return the check of a node's store; null if it has none, and for a hosted group} */

@@ -122,6 +122,7 @@ final class CatalogDriver implements PooledGroup {
         }
         work.afterTurn(loop.nowNanos());
         loop.groupReconciler().follow();
+        loop.groupReconciler().events().report();
         if (isTick && node.replica().register().isMember(host.self())) {
             upgradeIfPossible();
             if (!isAnnouncing && (!isCurrent || host.catalog().isUndescribed(host.self()))) {
@@ -144,6 +145,22 @@ final class CatalogDriver implements PooledGroup {
     /** Submits a command to the catalog, and retries until it is executed. */
     void report(CatalogCommand command) {
         reports.add(command);
+    }
+
+    /** Like {@link #report}, for a caller that asks again for as long as the command is needed. */
+    void reportIfIdle(CatalogCommand command) {
+        if (reporting == 0 && reports.isEmpty()) {
+            report(command);
+        }
+    }
+
+    /** {@return whether the catalog accepts the commands of its format 3} Any thread may call this. */
+    boolean hasThirdFormat() {
+        return host.catalog().isUpgraded() && node.levels().now().covers(FeatureLevels.PLACEMENT);
+    }
+
+    CatalogReplicas replicas() {
+        return new CatalogReplicas(host.catalog(), this::reportIfIdle);
     }
 
     private void send(CatalogCommand command) {
@@ -275,7 +292,7 @@ final class CatalogDriver implements PooledGroup {
         retiredNanos = loop.nowNanos();
         Set<Integer> replaced = new TreeSet<>(join == null ? List.of() : join.remainingPredecessors());
         replaced.removeAll(connected);
-        replaced.addAll(new CatalogReplicas(host.catalog()).beingReplaced(register));
+        replaced.addAll(replicas().beingReplaced(register));
         for (int id : replaced) {
             HostEntry entry = host.catalog().host(id);
             if (entry == null || !entry.retired()) {

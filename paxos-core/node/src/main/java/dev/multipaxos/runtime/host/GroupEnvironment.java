@@ -41,6 +41,7 @@ final class GroupEnvironment implements Environment {
     private final HostAssembly host;
     private final HostedType<?, ?, ?> type;
     private final Supplier<GroupEntry> entry;
+    private final int store;
     private final GroupConfig<?, ?> config;
     private final RequestBudget requestBudget;
     private final Runnable written;
@@ -58,6 +59,7 @@ final class GroupEnvironment implements Environment {
             HostAssembly host,
             HostedType<?, ?, ?> type,
             Supplier<GroupEntry> entry,
+            int store,
             GroupConfig<?, ?> config,
             RequestBudget requestBudget,
             Runnable written,
@@ -66,6 +68,7 @@ final class GroupEnvironment implements Environment {
         this.host = host;
         this.type = type;
         this.entry = entry;
+        this.store = store;
         this.config = config;
         this.requestBudget = requestBudget;
         this.written = written;
@@ -172,6 +175,16 @@ final class GroupEnvironment implements Environment {
     @Override
     public int port() {
         return host.catalogRuntime().port();
+    }
+
+    @Override
+    public int store() {
+        return store;
+    }
+
+    @Override
+    public boolean isStoreInUse(int number) {
+        return loop.groupReconciler().liveStores().contains(number);
     }
 
     @Override

@@ -42,6 +42,8 @@ final class GroupReconciler {
     private final HostLoop loop;
     private final HostAssembly host;
     private final StoreCleaner stores;
+    private final HostsChangeEvents events;
+    private final DirectoryTurns directories = new DirectoryTurns();
     private final Map<String, HostedType<?, ?, ?>> types = new TreeMap<>();
     // On a witness host, the type that is used for every group instead of the group's own type.
     private final @Nullable HostedType<?, ?, ?> witness;
@@ -61,6 +63,7 @@ final class GroupReconciler {
     GroupReconciler(HostLoop loop, HostAssembly host) {
         this.loop = loop;
         this.host = host;
+        this.events = new HostsChangeEvents(host.catalog(), host.listeners());
         this.stores = new StoreCleaner(
                 host.settings().types(),
                 host.catalogNode().identity().storageId(),
@@ -84,12 +87,17 @@ final class GroupReconciler {
         return types.get(name);
     }
 
+    HostsChangeEvents events() {
+        return events;
+    }
+
     /** Applies the changes in the catalog. */
     void follow() {
         for (Integer id = host.catalog().nextChanged();
                 id != null;
                 id = host.catalog().nextChanged()) {
             follow(id);
+            events.onChanged(id);
         }
         while (isCurrent && !unfounded.isEmpty()) {
             HostedGroup<?, ?, ?> next = unfounded.remove();
@@ -163,7 +171,7 @@ final class GroupReconciler {
         // vote, be restored a second time, and vote again without remembering its promises. Once the id is registered,
         // the catalog refuses a host that was restored again, because each restore creates a new storage id.
         if (host.journal().has(own.number()) && host.catalog().host(host.self()) != null && !group.awaitsData()) {
-            group.open();
+            open(group);
         } else {
             if (type.type().isStored()) {
                 loop.catalog().markChosen(); // HostStoreCheck must find this group in the catalog at the next start.
@@ -198,9 +206,9 @@ final class GroupReconciler {
         }
     }
 
-    private static boolean open(HostedGroup<?, ?, ?> group) {
+    private boolean open(HostedGroup<?, ?, ?> group) {
         if (!group.isStopped()) {
-            group.open();
+            directories.open(group);
         }
         return !group.isStopped();
     }
@@ -218,7 +226,10 @@ final class GroupReconciler {
             leftBeforeCurrent.add(number);
         }
         host.storage().delete(number, () -> {
-            if (store != null) {
+            if (store != null && group.savesDirectories()) {
+                Runnable deleted = () -> host.mailbox().add(ignored -> directories.onDeleted(group));
+                store.whenClosed(() -> stores.delete(group::deleteDirectories, deleted));
+            } else if (store != null) {
                 store.whenClosed(() -> stores.delete(number));
             }
             host.listeners().dispatch(listener -> listener.groupLeft(name, number));

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.GroupStatus;
 import dev.multipaxos.core.Replica;
+import dev.multipaxos.runtime.cluster.leadership.TermTracker;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.monitor.GroupSample;
 import dev.multipaxos.runtime.state.divergence.Disagreement;
@@ -11,12 +12,17 @@ import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The state of a group that other threads can read directly. Only the loop changes it. */
 final class GroupView {
 
-    private volatile int leader; // The leader's host, or 0 if no leader is known.
+    /** The leader's host, or 0 if no leader is known, and the term of the latest known leader. */
+    record Leader(int host, long term) {}
+
+    private final Consumer<Leader> onLeaderChange;
+    private volatile Leader leader = new Leader(0, 0);
     private volatile long sinceNanos; // The time at which the leader last changed.
     private volatile long unservedNanos; // When this host last ceased to have a leader that could commit.
     private boolean wasServed; // Whether a leader could commit since then.
@@ -36,12 +42,18 @@ final class GroupView {
     private boolean reportedLeaderless; // Whether the listener was notified that there is no leader.
     private int transferAttempts; // The number of leadership transfers attempted under the current leader.
 
-    GroupView(long nowNanos, boolean isRecovered) {
+    GroupView(long nowNanos, boolean isRecovered, Consumer<Leader> onLeaderChange) {
+        this.onLeaderChange = onLeaderChange;
         this.sinceNanos = nowNanos;
         this.unservedNanos = nowNanos;
         this.createdNanos = nowNanos;
         this.movedNanos = nowNanos;
         this.isRecovered = isRecovered;
+    }
+
+    /** {@return whether the replica was in the journal when the host started} */
+    boolean isRecovered() {
+        return isRecovered;
     }
 
     void beginMove(long nowNanos) {
@@ -79,7 +91,7 @@ final class GroupView {
      * called once a second.
      */
     void checkLeader(GroupRuntime<?, ?> node, GroupEntry entry, long nowNanos) {
-        if (leader != 0) {
+        if (leader() != 0) {
             setServed(commitObstacle(node, entry).isEmpty(), nowNanos);
         }
     }
@@ -112,15 +124,15 @@ final class GroupView {
 
     void update(Replica replica, long nowNanos) {
         int known = Placement.hostOf(replica.leader());
-        if (known != leader) {
+        if (known != leader()) {
             if (known == 0) {
                 setServed(false, nowNanos);
             }
             sinceNanos = nowNanos;
-            leader = known;
             reportedLeaderless = false;
             transferAttempts = 0;
         }
+        setLeader(known, known == 0 ? leader.term() : TermTracker.tokenOf(replica.leaderBallot()));
         executedUpTo = replica.slotOut() - 1;
         long behind = replica.knownUpTo() - executedUpTo;
         if (chosenUpTo != replica.chosenUpTo() || behindSlots != behind) {
@@ -129,13 +141,20 @@ final class GroupView {
         }
     }
 
+    private void setLeader(int host, long term) {
+        if (host != leader.host() || term != leader.term()) {
+            leader = new Leader(host, term);
+            onLeaderChange.accept(leader);
+        }
+    }
+
     void stopped() {
-        leader = 0;
+        setLeader(0, leader.term());
         slotsPerSecond = 0;
     }
 
     int leader() {
-        return leader;
+        return leader.host();
     }
 
     /** Updates the rate of chosen slots and the lag. It is called once a second. */
@@ -163,7 +182,7 @@ final class GroupView {
      * period without a leader.
      */
     boolean takeLeaderless(long nowNanos, long forNanos) {
-        boolean isNew = leader == 0 && !reportedLeaderless && nowNanos - sinceNanos >= forNanos;
+        boolean isNew = leader() == 0 && !reportedLeaderless && nowNanos - sinceNanos >= forNanos;
         reportedLeaderless |= isNew;
         return isNew;
     }
@@ -190,15 +209,15 @@ final class GroupView {
             long nowNanos,
             long executingNanos,
             @Nullable Throwable failure) {
-        int known = leader;
-        boolean lacks = known == 0 && (state == GroupStatus.State.AWAKE || state == GroupStatus.State.RESTING);
+        Leader known = leader;
+        boolean lacks = known.host() == 0 && (state == GroupStatus.State.AWAKE || state == GroupStatus.State.RESTING);
         return new GroupStatus(
                 entry.name(),
                 entry.type(),
                 state,
                 entry.hosts(),
                 entry.isMoving(),
-                known,
+                known.host(),
                 Duration.ofNanos(lacks ? Math.max(1, nowNanos - unservedNanos) : 0),
                 chosenUpTo,
                 behindSlots,
@@ -206,6 +225,7 @@ final class GroupView {
                 Duration.ofNanos(executingNanos),
                 failure,
                 entry.actual(),
-                entry.wanted());
+                entry.wanted(),
+                known.term());
     }
 }

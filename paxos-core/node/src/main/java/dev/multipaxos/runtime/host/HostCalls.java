@@ -11,13 +11,15 @@ import dev.multipaxos.runtime.base.loop.StopReason;
 import dev.multipaxos.runtime.cluster.membership.AutomaticMembership;
 import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.catalog.CatalogMachine;
-import dev.multipaxos.runtime.host.catalog.CatalogReplicas;
 import dev.multipaxos.runtime.state.execution.CallFuture;
+import dev.multipaxos.wire.FeatureLevels;
+import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.CatalogCommand.CatalogResult;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.HostEntry;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -29,6 +31,7 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -101,17 +104,48 @@ public final class HostCalls {
 
     /** Proposes a command that needs format 2 of the catalog. */
     private CompletableFuture<Integer> proposeUpgraded(String call, Supplier<CatalogCommand> command) {
+        return proposeAt(FeatureLevels.HOSTS, catalog::isUpgraded, call, command);
+    }
+
+    /** Proposes a command that needs format 3 of the catalog. */
+    private CompletableFuture<Integer> proposePlacement(CatalogCommand command) {
+        return proposeAt(
+                FeatureLevels.PLACEMENT, loop.catalog()::hasThirdFormat, "naming a group's hosts", () -> command);
+    }
+
+    private CompletableFuture<Integer> proposeAt(
+            FeatureLevels needed, BooleanSupplier isReached, String call, Supplier<CatalogCommand> command) {
         return current(host.timing().callDeadline())
-                .thenCompose(ignored -> await(catalog::isUpgraded, upgradeDeadlineNanos()))
-                .thenCompose(
-                        isUpgraded -> isUpgraded
-                                ? propose(command)
-                                : CompletableFuture.failedFuture(
-                                        new PaxosException.NotExecuted(
-                                                call + " is not available until"
-                                                        + " hosts " + hosts()
-                                                        + " have all been running at the same time with a library of"
-                                                        + " feature level 9 or higher: upgrade and start them, or retire those that are lost")));
+                .thenCompose(ignored -> isReached.getAsBoolean()
+                        ? CompletableFuture.completedFuture(true)
+                        : await(isReached, upgradeDeadlineNanos()))
+                .thenCompose(hasLevel -> {
+                    if (!hasLevel) {
+                        throw new PaxosException.NotExecuted(call + " is not available until hosts " + hosts()
+                                + " have all been running at the same time with a library of feature level "
+                                + needed.level() + " or higher: upgrade and start them, or retire those that are lost");
+                    }
+                    return propose(command);
+                });
+    }
+
+    /** Implements {@link dev.multipaxos.PaxosHost#create(GroupType, String, Collection)}, also for a restore. */
+    public CompletableFuture<Integer> create(CatalogCommand.CreatePlaced wanted) {
+        return admitAndRun(() -> proposePlacement(wanted));
+    }
+
+    /** Implements {@link dev.multipaxos.PaxosGroup#setHosts}. The hosts must be in ascending order. */
+    public CompletableFuture<Integer> setHosts(String name, List<Integer> hosts) {
+        return admitAndRun(() -> proposePlacement(new CatalogCommand.Place(name, hosts))
+                .thenCompose(id -> moved(id, name, entry -> entry.hosts().equals(hosts))));
+    }
+
+    /** Implements {@link dev.multipaxos.PaxosGroup#hosts}. */
+    public CompletableFuture<List<Integer>> hostsOf(String name) {
+        return admitAndRun(() -> current(host.timing().callDeadline()).thenApply(ignored -> {
+            GroupEntry entry = catalog.group(name);
+            return entry == null || entry.ending() ? List.of() : entry.holders();
+        }));
     }
 
     /**
@@ -208,19 +242,61 @@ public final class HostCalls {
     }
 
     /**
-     * Waits until a group has stopped moving, and fails if a later request has cancelled or replaced the caller's
-     * change.
+     * Waits until a group has stopped moving. Fails if a new replica has stopped, or if a later request has cancelled or
+     * replaced the caller's change.
      */
     private CompletableFuture<Integer> moved(int id, String name, Predicate<GroupEntry> isAsRequested) {
         Supplier<String> unfinished = () -> "group \"" + name + "\" is still moving: it needs a majority of its former"
                 + " hosts, and all of its new hosts. If a new host is lost, call cancelMove or retire";
-        return until(id, () -> !isMoving(id), MOVE_DEADLINE, unfinished).thenApply(ignored -> {
+        AtomicReference<@Nullable GroupEntry> failed = new AtomicReference<>(); // The catalog may soon forget it.
+        BooleanSupplier hasEnded = () -> {
             GroupEntry entry = catalog.group(id);
-            if (entry != null && !entry.ending() && !isAsRequested.test(entry)) {
+            if (entry != null
+                    && entry.failure().exists()
+                    && (entry.awaitsFailedReplica() || !isAsRequested.test(entry))) {
+                failed.compareAndSet(null, entry);
+            }
+            return failed.get() != null || !isMoving(id);
+        };
+        return until(id, hasEnded, MOVE_DEADLINE, unfinished).thenCompose(ignored -> {
+            GroupEntry entry = catalog.group(id);
+            GroupEntry atFailure = failed.get();
+            if (atFailure != null && atFailure.awaitsFailedReplica()) {
+                throw moveFailed(atFailure);
+            } else if (atFailure != null) { // A retry gets a new replica only after the cancellation is complete.
+                return await(() -> !isMoving(id), deadlineNanos(host.timing().callDeadline()))
+                        .thenCompose(isBack -> CompletableFuture.failedFuture(moveFailed(atFailure)));
+            } else if (entry != null && !entry.ending() && !isAsRequested.test(entry)) {
                 throw new PaxosException.NotExecuted("the change of group \"" + name + "\" was cancelled or replaced"
                         + " by a later one; the group is on hosts " + entry.hosts());
             }
-            return id;
+            return CompletableFuture.completedFuture(id);
+        });
+    }
+
+    private static PaxosException moveFailed(GroupEntry entry) {
+        String failed = "the move of group " + PeerText.quoted(entry.name()) + " has failed, because "
+                + entry.failure().describe();
+        return entry.awaitsFailedReplica()
+                ? new PaxosException.OutcomeUnknown(failed + ". The move continues when that host restarts; or move the"
+                        + " replica on to another host")
+                : new PaxosException.NotExecuted(failed + ". The group stays on hosts " + entry.hosts());
+    }
+
+    /** Waits for the moves of many groups, and fails if a new replica of one of the selected groups stops. */
+    private CompletableFuture<Integer> allMoved(
+            int moves, BooleanSupplier isDone, Predicate<GroupEntry> isSelected, Supplier<String> unfinished) {
+        AtomicReference<@Nullable GroupEntry> failed = new AtomicReference<>();
+        BooleanSupplier hasEnded = () -> {
+            catalog.failedMoves().filter(isSelected).findFirst().ifPresent(failed::set);
+            return failed.get() != null || isDone.getAsBoolean();
+        };
+        return until(moves, hasEnded, MOVE_DEADLINE, unfinished).thenApply(ignored -> {
+            GroupEntry entry = failed.get();
+            if (entry != null) {
+                throw new PaxosException.OutcomeUnknown(moveFailed(entry).getMessage() + ". The other moves continue");
+            }
+            return moves;
         });
     }
 
@@ -267,10 +343,10 @@ public final class HostCalls {
                                 .thenCompose(members -> propose(() -> new CatalogCommand.Retire(id, reachableHosts())))
                         : CompletableFuture.failedFuture(new PaxosException.NotExecuted(
                                 "there is no host " + id + "; the hosts are " + hosts())))
-                .thenCompose(moves -> until(
+                .thenCompose(moves -> allMoved(
                         moves,
                         () -> isGone(id),
-                        MOVE_DEADLINE,
+                        entry -> entry.on(id) != null && entry.awaitsFailedReplica(),
                         () -> catalog.leaving(id) + " groups have yet to leave host " + id
                                 + ": to move, a group needs its new host and a majority of its current hosts")));
     }
@@ -286,7 +362,8 @@ public final class HostCalls {
         if (!hasSuccessor
                 || connected.contains(lost)
                 || !hosts().contains(lost)
-                || !new CatalogReplicas(catalog)
+                || !loop.catalog()
+                        .replicas()
                         .whyNeeded(lost, connected::contains)
                         .isEmpty()) {
             return CompletableFuture.completedFuture(hosts());
@@ -317,15 +394,19 @@ public final class HostCalls {
 
     /** Implements {@link dev.multipaxos.PaxosHost#spread}. */
     public CompletableFuture<Integer> spread() {
-        return admitAndRun(() -> current(host.timing().callDeadline())
-                .thenCompose(ignored -> propose(() -> new CatalogCommand.Spread(reachableHosts())))
-                .thenCompose(moves -> until(
-                        moves,
-                        () -> catalog.moves() == 0,
-                        MOVE_DEADLINE,
-                        () -> catalog.moves()
-                                + " moves are still in progress: each move needs the new host and a majority of"
-                                + " the group's hosts")));
+        return admitAndRun(() -> current(host.timing().callDeadline()).thenCompose(ignored -> {
+            Map<Integer, GroupEntry.Failure> earlier =
+                    catalog.failedMoves().collect(Collectors.toMap(GroupEntry::id, GroupEntry::failure));
+            return propose(() -> new CatalogCommand.Spread(reachableHosts()))
+                    .thenCompose(moves -> allMoved(
+                            moves,
+                            () -> catalog.moves() == 0,
+                            entry -> entry.awaitsFailedReplica()
+                                    || !entry.failure().equals(earlier.get(entry.id())),
+                            () -> catalog.moves()
+                                    + " moves are still in progress: each move needs the new host and a majority of"
+                                    + " the group's hosts"));
+        }));
     }
 
     private List<Integer> hosts() {

@@ -16,7 +16,6 @@ import dev.multipaxos.runtime.host.catalog.Catalog;
 import dev.multipaxos.runtime.host.monitor.GroupSample;
 import dev.multipaxos.runtime.host.monitor.HostMonitor;
 import dev.multipaxos.runtime.host.workers.WorkerPool;
-import dev.multipaxos.runtime.host.workers.WorkerPools;
 import dev.multipaxos.runtime.node.TransportThreadLoop;
 import dev.multipaxos.runtime.replication.journal.JournalWriter;
 import dev.multipaxos.runtime.replication.peer.RefusedCall;
@@ -181,6 +180,7 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source, Re
     private long ticksToSleep() {
         if (tickScheduler.awake() > 0
                 || !conditionWaiters.isEmpty()
+                || parts.workerPools().apply().hasWork()
                 || !catalog.isIdle()
                 || peers.mayTimeOutWithin(heartbeatTicks())) {
             return 0;
@@ -337,6 +337,7 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source, Re
             leaderBalancer.rebalance(groupReconciler.all(), nowNanos);
         }
         conditionWaiters.poll(nowNanos);
+        parts.workerPools().onTick(nowNanos);
     }
 
     private void push() {
@@ -550,9 +551,9 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source, Re
         }
         for (HostedGroup<?, ?, ?> group : groupReconciler.all()) {
             HostedGroup.Open<?, ?, ?> open = group.running();
-            if (open != null && open.machine() instanceof StoreReporter machine) {
+            if (open != null && open.machine() instanceof StoreReporter) {
                 byType.computeIfAbsent(group.entry().type(), name -> new ArrayList<>())
-                        .add(machine);
+                        .addAll(open.node().storeReporters());
             }
         }
         return byType.values();
@@ -578,7 +579,7 @@ final class HostLoop implements TransportThreadLoop.Loop, HostMonitor.Source, Re
 
     @Override
     public int applyThreads() {
-        return WorkerPools.APPLY_THREADS;
+        return parts.workerPools().applyThreadsMax();
     }
 
     // ---- shutdown

@@ -228,7 +228,8 @@ public final class HostRuntime {
 
             @Override
             public HostedReplicas hostedReplicas() {
-                return new CatalogReplicas(catalog);
+                return new CatalogReplicas(
+                        catalog, command -> mailbox.add(loop -> loop.catalog().reportIfIdle(command)));
             }
 
             @Override
@@ -276,7 +277,7 @@ public final class HostRuntime {
         List<Thread> all = new ArrayList<>();
         all.add(new NodeThread("paxos-" + parts.self() + "-loop", turns, failed));
         all.add(new NodeThread("paxos-" + parts.self() + "-storage", parts.storage(), failed));
-        all.addAll(parts.workerPools().threads(parts.self(), failed));
+        all.addAll(parts.workerPools().threads(parts.self(), failed, threads::add));
         try {
             threads.run(all);
             loop.guard().begin(threads.forCallbacks("memory"));

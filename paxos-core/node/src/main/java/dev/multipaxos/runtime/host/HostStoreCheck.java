@@ -33,7 +33,7 @@ final class HostStoreCheck {
                             name,
                             name.startsWith(GroupEntry.RANGES_TYPE_PREFIX)
                                     ? "add store(...) to the RangeServer again"
-                                    : "declare the type with GroupType.stored(...) again");
+                                    : "declare the type with GroupType.stored(...) or ofDirectories(...) again");
                 } else {
                     recorded.remove(name);
                 }

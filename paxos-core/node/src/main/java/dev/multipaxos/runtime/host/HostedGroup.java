@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.CheckpointStateMachine;
+import dev.multipaxos.DirectoryStateMachine;
 import dev.multipaxos.GroupStatus;
 import dev.multipaxos.Limits;
 import dev.multipaxos.NodeStatus;
@@ -16,11 +17,14 @@ import dev.multipaxos.runtime.group.GroupAssembly;
 import dev.multipaxos.runtime.group.GroupRuntime;
 import dev.multipaxos.runtime.host.journal.GroupStorage;
 import dev.multipaxos.runtime.host.monitor.GroupSample;
+import dev.multipaxos.runtime.host.monitor.GroupSurvey;
 import dev.multipaxos.runtime.host.workers.NodeWork;
 import dev.multipaxos.runtime.host.workers.PooledGroup;
 import dev.multipaxos.runtime.host.workers.WorkerPool;
 import dev.multipaxos.runtime.host.workers.WorkerPools;
 import dev.multipaxos.runtime.replication.snapshot.Snapshots;
+import dev.multipaxos.runtime.state.checkpoint.StoreDirectory;
+import dev.multipaxos.runtime.state.checkpoint.StoreOwner;
 import dev.multipaxos.runtime.state.store.LostData;
 import dev.multipaxos.runtime.state.store.StoreLifecycle;
 import dev.multipaxos.spi.DiskSpace;
@@ -28,10 +32,13 @@ import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.wire.PeerText;
+import dev.multipaxos.wire.catalog.CatalogCommand;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.catalog.HostHeartbeat.Claim;
 import dev.multipaxos.wire.peer.Envelope;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -71,9 +78,11 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
     private volatile @Nullable GroupStorage storage; // Set while the group is running.
     private volatile boolean isStopped;
     private volatile @Nullable Throwable failure;
+    private volatile @Nullable Path directory; // The live data of a state machine that saves directories.
 
     private boolean isStalled;
     private boolean hasBegunToOpen;
+    private @Nullable GroupEntry reportedFor; // The entry for which the failure of this replica was last reported.
 
     HostedGroup(HostLoop loop, HostAssembly host, HostedType<S, C, R> type, GroupEntry entry, Placement own) {
         this.loop = loop;
@@ -88,7 +97,12 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
                 entry.name(),
                 callsMax(limits),
                 Math.max(limits.frameBytes(), limits.pendingBytes() / SHARE));
-        this.view = new GroupView(loop.nowNanos(), host.journal().has(own.number()));
+        this.view = new GroupView(loop.nowNanos(), host.journal().has(own.number()), this::onLeaderChange);
+    }
+
+    private void onLeaderChange(GroupView.Leader now) {
+        String name = entry.name();
+        host.listeners().dispatch(listener -> listener.groupLeaderChanged(name, now.host(), now.term()));
     }
 
     // ---- any thread
@@ -152,6 +166,26 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         return now == null ? null : now.node().status();
     }
 
+    boolean savesDirectories() {
+        return type.type().savesDirectories();
+    }
+
+    /** Deletes the live data and the saves, after the state machine is closed. Runs application code. */
+    void deleteDirectories() throws IOException {
+        Path live = directory;
+        // The group can leave before it has opened, and only a state machine knows where an earlier run has its files.
+        if (live == null
+                && view.isRecovered()
+                && type.make(entry.name(), own.number()) instanceof DirectoryStateMachine<?, ?> made) {
+            try (made) {
+                live = new StoreDirectory(made).live();
+            }
+        }
+        if (live != null) {
+            new StoreOwner(host.catalogNode().identity().storageId(), own.number()).delete(live);
+        }
+    }
+
     Placement own() {
         return own;
     }
@@ -185,6 +219,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         GroupStorage now = storage;
         Open<S, C, R> member = open;
         boolean isLarge = (now != null && now.snapshots().fileBytes() > 0)
+                || savesDirectories()
                 || (member != null && member.machine() instanceof CheckpointStateMachine);
         return isLarge
                 ? host.workerPools().largeSnapshots()
@@ -274,6 +309,23 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
                 now == null
                         ? failure != null
                         : now.node().assembly().voteObstacles().isStalled(loop.nowNanos()));
+        reportFailedMove();
+    }
+
+    /** Tells the catalog if a move waits for this replica in vain. */
+    @SuppressWarnings("ReferenceEquality") // An equal entry can follow if the catalog has cleared the failure.
+    private void reportFailedMove() {
+        Throwable cause = failure;
+        GroupEntry now = entry;
+        if (cause != null
+                && reportedFor != now
+                && now.isArriving(own.member())
+                && !now.awaitsFailedReplica()
+                && loop.catalog().hasThirdFormat()) {
+            reportedFor = now;
+            GroupEntry.Failure why = new GroupEntry.Failure(own.member(), GroupSurvey.describe(cause));
+            loop.catalog().report(new CatalogCommand.Failed(now.id(), why));
+        }
     }
 
     void confirmLeader() {
@@ -297,7 +349,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
 
     /** {@return whether the replica has begun a replay whose responses are checked} */
     boolean isReplaying() {
-        return hasBegunToOpen && storeLifecycle == null && !isWitness();
+        return hasBegunToOpen && (storeLifecycle == null || savesDirectories()) && !isWitness();
     }
 
     /** Creates the state machine and replays the log, on a thread that may run application code. */
@@ -313,7 +365,9 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
                         if (storeLifecycle != null) {
                             storeLifecycle.manage(machine);
                         }
-
+                        if (machine instanceof DirectoryStateMachine<?, ?> saving) {
+                            directory = new StoreDirectory(saving).live();
+                        }
                         Open<S, C, R> made = new Open<>(
                                 machine,
                                 type.open(
@@ -326,6 +380,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
                                                 host,
                                                 type,
                                                 this::entry,
+                                                own.number(),
                                                 config,
                                                 room,
                                                 this::onWritten,
@@ -350,7 +405,9 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         WorkerPools pools = host.workerPools();
         parts.fitnessReports().share(host.catalogNode().assembly().fitnessReports(), Placement::hostOf);
         parts.leaderFitness().reportTo(host.catalogNode().assembly().slowdowns()::onGroupFinding);
-        parts.apply().addApplyNanosTo(loop.replayLimiter().applyNanos());
+        if (!savesDirectories()) {
+            parts.apply().addApplyNanosTo(loop.replayLimiter().applyNanos());
+        }
         storage = part;
         running = new RunningGroup(
                 loop,
@@ -419,6 +476,7 @@ public final class HostedGroup<S extends StateMachine<C, R>, C, R> implements Po
         NodeLog.setLogContext(null);
         String name = entry.name();
         host.listeners().dispatch(listener -> listener.groupStopped(name, cause));
+        reportFailedMove();
     }
 
     /** Stops the group and ends all pending calls. The group sends no messages afterwards. */

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.host;
 
 import dev.multipaxos.Codec;
+import dev.multipaxos.DirectoryStateMachine;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.Limits;
@@ -14,6 +15,7 @@ import dev.multipaxos.runtime.base.loop.InterruptFlag;
 import dev.multipaxos.runtime.base.loop.TimeSource;
 import dev.multipaxos.runtime.base.monitoring.ListenerDispatcher;
 import dev.multipaxos.runtime.base.monitoring.Meters;
+import dev.multipaxos.runtime.cluster.startup.StartCheck;
 import dev.multipaxos.runtime.cluster.startup.StartupInfo;
 import dev.multipaxos.runtime.group.GroupOpener;
 import dev.multipaxos.runtime.group.GroupRuntime;
@@ -22,6 +24,8 @@ import dev.multipaxos.runtime.group.environment.Environment;
 import dev.multipaxos.runtime.host.catalog.GroupBootstrap;
 import dev.multipaxos.runtime.host.journal.GroupStorage;
 import dev.multipaxos.runtime.replication.peer.NodeIdentity;
+import dev.multipaxos.runtime.state.checkpoint.StoreDirectory;
+import dev.multipaxos.runtime.state.checkpoint.StoreOwner;
 import dev.multipaxos.runtime.state.divergence.BuildFingerprint;
 import dev.multipaxos.runtime.state.execution.ChosenMembers;
 import dev.multipaxos.runtime.state.execution.ClusterFeatureLevels;
@@ -34,11 +38,14 @@ import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.util.ApplicationFailure;
 import dev.multipaxos.util.FileErrors;
+import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.stored.SnapshotCodec;
 import dev.multipaxos.wire.stored.SnapshotPart;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -128,6 +135,9 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
             throw new IllegalStateException("the factory of " + type
                     + " returned the same state machine twice, and that instance still holds its earlier"
                     + " state: the factory must create a new one each time. Use read(…) to inspect the state");
+        } else if (machine instanceof DirectoryStateMachine && !type.savesDirectories()) {
+            throw new IllegalStateException(machine.getClass().getName() + " saves directories: declare " + type
+                    + " with GroupType.ofDirectories(…)");
         } else if (machine instanceof DurableStateMachine && !type.isStored()) {
             throw new IllegalStateException(machine.getClass().getName()
                     + " has its own store, which a later group of the same name would inherit: declare " + type
@@ -150,6 +160,9 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
             throws StorageException {
         int id = entry.id();
         storage.keep(id);
+        if (machine instanceof DirectoryStateMachine<?, ?> saving) {
+            requireLasting(entry, new StoreDirectory(saving).live());
+        }
         MemberOptions options = host.settings().options().with(copy -> {
             copy.id = own.member();
             copy.group = id;
@@ -188,6 +201,18 @@ final class HostedType<S extends StateMachine<C, R>, C, R> {
                 environment.apply(config),
                 wiring,
                 GroupOpener.Progress.ignored());
+    }
+
+    /** The start of the host could not check this directory, which only the state machine knows. */
+    private void requireLasting(GroupEntry entry, Path directory) throws StorageException {
+        try {
+            if (StoreOwner.of(directory) == null) {
+                StartCheck.Store store = new StartCheck.Store("group " + PeerText.quoted(entry.name()), directory);
+                new StartCheck(host.settings().options(), List.of(store)).beforeFirstUseOfStores();
+            }
+        } catch (IOException e) {
+            throw new StorageException(StorageException.Code.IO_FAILED, FileErrors.explain(e), e);
+        }
     }
 
     synchronized BuildFingerprint program(StateMachine<?, ?> machine) {

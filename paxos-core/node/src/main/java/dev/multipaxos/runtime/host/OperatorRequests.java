@@ -18,6 +18,7 @@ import dev.multipaxos.spi.Caller;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.Contact;
 import dev.multipaxos.wire.ErrorCode;
+import dev.multipaxos.wire.Names;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.catalog.BackupEntry;
 import dev.multipaxos.wire.catalog.CatalogCodec;
@@ -350,6 +351,7 @@ final class OperatorRequests {
                 CatalogCommand.Create create = seededCreate(name, request.body());
                 change.accept(forGroup, () -> calls.createSeeded(create));
             }
+            case PLACE -> change.accept(forGroup, placing(name, request.body()));
             case SEED -> {
                 SeedPart part = SeedPart.decode(request.body());
                 ifPermitted(connection, caller, id, forGroup, () -> seed(connection, request, part));
@@ -401,6 +403,21 @@ final class OperatorRequests {
             return create;
         }
         throw new WireException("a request to restore a group has no valid command for that group", null);
+    }
+
+    /** Decodes the command that names a group's hosts, which must be for the group that the caller is authorized for. */
+    private Supplier<CompletableFuture<?>> placing(String name, Bytes command) throws WireException {
+        return switch (CatalogCodec.decodeCommand(command)) {
+            case CatalogCommand.CreatePlaced create
+            when create.name().equals(name) ->
+                () -> {
+                    Names.check("group", name, GroupType.NAME_BYTES_MAX);
+                    Names.check("type", create.type(), GroupType.NAME_BYTES_MAX);
+                    return calls.create(create);
+                };
+            case CatalogCommand.Place place when place.name().equals(name) -> () -> calls.setHosts(name, place.hosts());
+            default -> throw new WireException("a request to place a group has no valid command for that group", null);
+        };
     }
 
     /** Stores a part of a restored group's data, and opens the replica after the last part. */
@@ -502,6 +519,7 @@ final class OperatorRequests {
                     entry.hosts(),
                     entry.isMoving(),
                     entry.preferred(),
+                    entry.isPlaced(),
                     group == null ? "" : StatusText.write(group.status()));
             room -= row.bytesMax();
             if (room < 0 && !rows.isEmpty()) {

@@ -10,7 +10,8 @@ import java.util.concurrent.atomic.LongAdder;
 /**
  * Starts snapshots whenever the groups of a host have together executed slots for as long as a restart should replay.
  * The snapshots may take a tenth of that time. A group that knows its cost decides by itself. The other groups take
- * their snapshots one after another, the longest replay first, until that time is used up. Owned by the loop.
+ * their snapshots one after another, the longest replay first, until that time is used up. A group that saves directories
+ * takes no part, because a save costs too much to be made for the sake of other groups. Owned by the loop.
  */
 final class ReplayLimiter {
     private record Candidate(HostedGroup<?, ?, ?> group, long replayNanos) {}
@@ -31,7 +32,7 @@ final class ReplayLimiter {
         budgetNanos = Math.min(0, budgetNanos) + applyNanos.sumThenReset() / Snapshots.APPLY_PER_SNAPSHOT;
         unmeasured.clear();
         for (HostedGroup<?, ?, ?> group : groups) {
-            RunningGroup run = group.runningGroup();
+            RunningGroup run = group.savesDirectories() ? null : group.runningGroup();
             if (run != null && run.snapshots().costNanos() == 0) {
                 unmeasured.add(new Candidate(group, run.snapshots().replayNanos()));
             } else if (run != null) {

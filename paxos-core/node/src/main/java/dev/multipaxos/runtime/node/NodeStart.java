@@ -1,7 +1,6 @@
 package dev.multipaxos.runtime.node;
 
 import dev.multipaxos.DurableStateMachine;
-import dev.multipaxos.ManagedStateMachine;
 import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
@@ -19,6 +18,7 @@ import dev.multipaxos.runtime.group.Wiring;
 import dev.multipaxos.runtime.state.execution.MachineLayers;
 import dev.multipaxos.runtime.state.execution.Stateless;
 import dev.multipaxos.runtime.state.store.Resources;
+import dev.multipaxos.runtime.state.store.StoreLifecycle;
 import dev.multipaxos.util.AddressParts;
 import dev.multipaxos.util.ApplicationFailure;
 import dev.multipaxos.util.CallOrigin;
@@ -52,11 +52,17 @@ public final class NodeStart {
                         settings.stateMachine() instanceof Stateless,
                         settings.stateMachine() instanceof DurableStateMachine),
                 check(settings),
-                new Launcher.Steps<>(found -> start(settings.with(found)), settings.listener()::stopped, () -> {
-                    if (settings.stateMachine() instanceof ManagedStateMachine<C, R> managed) {
-                        Resources.close(managed, "the state machine");
-                    }
-                }));
+                new Launcher.Steps<>(
+                        found -> start(settings.with(found)),
+                        settings.listener()::stopped,
+                        () -> closeStateMachine(settings)));
+    }
+
+    private static void closeStateMachine(NodeSettings<?, ?> settings) {
+        AutoCloseable machine = StoreLifecycle.closeable(settings.stateMachine());
+        if (machine != null) {
+            Resources.close(machine, "the state machine");
+        }
     }
 
     private static StartCheck check(NodeSettings<?, ?> settings) {
@@ -121,8 +127,8 @@ public final class NodeStart {
                             + FileErrors.explain(StoreFailedException.unwrap(e)),
                     e);
         } finally {
-            if (!hasRuntime && settings.stateMachine() instanceof ManagedStateMachine<C, R> managed) {
-                Resources.close(managed, "the state machine");
+            if (!hasRuntime) {
+                closeStateMachine(settings);
             }
             if (!runs) {
                 machine.failed(executed.get());

@@ -31,6 +31,7 @@ public final class NodeThreads {
     private final @Nullable ClassLoader loader;
     private final Set<Thread> applications = ConcurrentHashMap.newKeySet(); // threads that run only callbacks
     private final Set<Thread> closing = ConcurrentHashMap.newKeySet(); // threads inside awaitEnd
+    private final Set<Thread> added = ConcurrentHashMap.newKeySet(); // jobs that were started later
     private volatile List<Thread> jobs = List.of();
     private volatile boolean isStarted;
 
@@ -62,6 +63,19 @@ public final class NodeThreads {
         isStarted = true;
     }
 
+    /** Starts a further thread like those of {@link #run}. One of those must still be running. */
+    public void add(Thread thread) {
+        prepare(thread);
+        added.removeIf(other -> other.getState() == Thread.State.TERMINATED);
+        added.add(thread);
+        try {
+            thread.start();
+        } catch (Throwable e) {
+            added.remove(thread);
+            throw e;
+        }
+    }
+
     /** {@return whether all long-running threads have been started} */
     public boolean isStarted() {
         return isStarted;
@@ -90,7 +104,7 @@ public final class NodeThreads {
      * shutdown}
      */
     public boolean isJob() {
-        return jobs.contains(Thread.currentThread());
+        return jobs.contains(Thread.currentThread()) || added.contains(Thread.currentThread());
     }
 
     /**
@@ -108,6 +122,9 @@ public final class NodeThreads {
             ShutdownWaitBudget shutdownWaitBudget = new ShutdownWaitBudget();
             shutdownWaitBudget.nanos = timeoutNanos;
             for (Thread thread : jobs) {
+                interrupted |= join(thread, shutdownWaitBudget, left);
+            }
+            for (Thread thread : added) {
                 interrupted |= join(thread, shutdownWaitBudget, left);
             }
             for (Thread thread = callback(left); thread != null; thread = callback(left)) {

@@ -132,7 +132,7 @@ final class HostDiagnosis {
                 problem(
                         groups,
                         "stuck in a move",
-                        "Start the destination host, or cancel the move. A move also needs a majority of the group and of the catalog");
+                        "Start or restart the destination host, or cancel the move. A move also needs a majority of the group and of the catalog");
             case CURSOR_LAGGING -> problem(groups, "far ahead of a cursor", WorkDiagnosis.CURSOR_ADVICE);
             case REPLICAS_DIFFER -> problem(groups, "different on other hosts", Diagnosis.DIVERGENCE_ADVICE);
             default -> problem(groups, "affected", "See the log of the host");

@@ -8,13 +8,17 @@ import dev.multipaxos.wire.catalog.CatalogCommand.Announce;
 import dev.multipaxos.wire.catalog.CatalogCommand.Cancel;
 import dev.multipaxos.wire.catalog.CatalogCommand.CatalogResult;
 import dev.multipaxos.wire.catalog.CatalogCommand.Create;
+import dev.multipaxos.wire.catalog.CatalogCommand.CreatePlaced;
 import dev.multipaxos.wire.catalog.CatalogCommand.Dropped;
 import dev.multipaxos.wire.catalog.CatalogCommand.Ended;
+import dev.multipaxos.wire.catalog.CatalogCommand.Failed;
 import dev.multipaxos.wire.catalog.CatalogCommand.Move;
 import dev.multipaxos.wire.catalog.CatalogCommand.Moved;
+import dev.multipaxos.wire.catalog.CatalogCommand.Place;
 import dev.multipaxos.wire.catalog.CatalogCommand.Prefer;
 import dev.multipaxos.wire.catalog.CatalogCommand.Remove;
 import dev.multipaxos.wire.catalog.CatalogCommand.Repair;
+import dev.multipaxos.wire.catalog.CatalogCommand.Replace;
 import dev.multipaxos.wire.catalog.CatalogCommand.Resize;
 import dev.multipaxos.wire.catalog.CatalogCommand.Retire;
 import dev.multipaxos.wire.catalog.CatalogCommand.Spread;
@@ -40,7 +44,10 @@ public final class CatalogCodec {
      */
     public record State(int lastNumber, List<HostEntry> hosts, List<GroupEntry> groups, boolean upgraded) {}
 
-    private static final int FORMAT = 2;
+    /** A state that format 2 can hold is written in that format, which hosts of the earlier levels read. */
+    private static final int SECOND_FORMAT = 2;
+
+    private static final int THIRD_FORMAT = 3;
 
     private CatalogCodec() {}
 
@@ -80,6 +87,17 @@ public final class CatalogCodec {
                 proto.getDroppedBuilder().setGroup(dropped.group()).setNumber(dropped.member());
             case Repair repair -> proto.getRepairBuilder().addAllHeard(repair.heard());
             case Spread spread -> proto.getSpreadBuilder().addAllHeard(spread.heard());
+            case CreatePlaced create ->
+                proto.getCreatePlacedBuilder()
+                        .setType(create.type())
+                        .setName(create.name())
+                        .addAllHosts(create.hosts())
+                        .setSeed(toProto(create.seed()));
+            case Place place -> proto.getPlaceBuilder().setName(place.name()).addAllHosts(place.hosts());
+            case Failed failed ->
+                proto.getFailedBuilder().setGroup(failed.group()).setFailure(toProto(failed.failure()));
+            case Replace replace ->
+                proto.getReplaceBuilder().setFrom(replace.host()).setTo(replace.successor());
         }
         return Bytes.wrap(proto.build().toByteArray());
     }
@@ -131,6 +149,19 @@ public final class CatalogCodec {
             case DROPPED ->
                 new Dropped(proto.getDropped().getGroup(), proto.getDropped().getNumber());
             case REPAIR -> new Repair(proto.getRepair().getHeardList());
+            case CREATE_PLACED ->
+                new CreatePlaced(
+                        proto.getCreatePlaced().getType().intern(),
+                        proto.getCreatePlaced().getName(),
+                        hosts(proto.getCreatePlaced()),
+                        fromProto(proto.getCreatePlaced().getSeed()));
+            case PLACE -> new Place(proto.getPlace().getName(), hosts(proto.getPlace()));
+            case FAILED ->
+                new Failed(
+                        proto.getFailed().getGroup(),
+                        fromProto(proto.getFailed().getFailure()));
+            case REPLACE ->
+                new Replace(proto.getReplace().getFrom(), proto.getReplace().getTo());
             case KIND_NOT_SET -> throw HeaderFields.bad("a command of the catalog that this version does not know");
         };
     }
@@ -151,7 +182,7 @@ public final class CatalogCodec {
                 .setLastNumber(state.lastNumber())
                 .setHosts(state.hosts().size())
                 .setGroups(state.groups().size())
-                .setFormat(state.upgraded() ? FORMAT : 0)
+                .setFormat(format(state))
                 .build()
                 .writeDelimitedTo(out);
         for (HostEntry host : state.hosts()) {
@@ -162,9 +193,19 @@ public final class CatalogCodec {
         }
     }
 
+    private static int format(State state) {
+        if (!state.upgraded()) {
+            return 0;
+        }
+        return state.groups().stream().anyMatch(GroupEntry::needsThirdFormat)
+                        || state.hosts().stream().anyMatch(host -> host.successor() != 0)
+                ? THIRD_FORMAT
+                : SECOND_FORMAT;
+    }
+
     public static State read(InputStream in) throws IOException {
         HostProto.CatalogHead head = HostProto.CatalogHead.parseFrom(nextPart(in));
-        boolean upgraded = head.getFormat() == FORMAT;
+        boolean upgraded = head.getFormat() == SECOND_FORMAT || head.getFormat() == THIRD_FORMAT;
         if (!upgraded && head.getFormat() != 0) {
             throw HeaderFields.bad("a catalog of format " + head.getFormat() + ", which this version does not know");
         }
@@ -202,6 +243,7 @@ public final class CatalogCodec {
                 .setGroupsMax(host.groupsMax())
                 .setRetired(host.retired())
                 .setZone(host.zone())
+                .setSuccessor(host.successor())
                 .setRole(
                         switch (host.role()) {
                             case UNKNOWN -> HostProto.HostRole.HOST_ROLE_UNSPECIFIED;
@@ -235,6 +277,9 @@ public final class CatalogCodec {
             if (!group.seed().equals(GroupEntry.Seed.NONE)) {
                 proto.setSeed(toProto(group.seed()));
             }
+            if (group.failure().exists()) {
+                proto.setFailure(toProto(group.failure()));
+            }
         }
         return proto.build();
     }
@@ -260,6 +305,27 @@ public final class CatalogCodec {
         return seed.getDigest() == 0 ? GroupEntry.Seed.NONE : new GroupEntry.Seed(seed.getSlot(), seed.getDigest());
     }
 
+    private static HostProto.MoveFailure toProto(GroupEntry.Failure failure) {
+        return HostProto.MoveFailure.newBuilder()
+                .setMember(failure.member())
+                .setReason(failure.reason())
+                .build();
+    }
+
+    private static GroupEntry.Failure fromProto(HostProto.MoveFailure failure) {
+        return failure.getMember() == 0
+                ? GroupEntry.Failure.NONE
+                : new GroupEntry.Failure(failure.getMember(), failure.getReason());
+    }
+
+    private static List<Integer> hosts(HostProto.CatalogCommand.Place command) throws WireException {
+        try {
+            return GroupEntry.checkHosts(command.getHostsList());
+        } catch (IllegalArgumentException e) {
+            throw HeaderFields.bad(String.valueOf(e.getMessage()));
+        }
+    }
+
     private static int replicas(HostProto.CatalogCommand.Create command) throws WireException {
         if (command.getReplicas() < 1) {
             throw HeaderFields.bad("a group of " + command.getReplicas() + " replicas");
@@ -281,7 +347,8 @@ public final class CatalogCodec {
                 host.getGroupsMax(),
                 host.getRetired(),
                 host.getZone(),
-                role);
+                role,
+                host.getSuccessor());
     }
 
     private static GroupEntry fromProto(HostProto.GroupEntry group) {
@@ -301,6 +368,7 @@ public final class CatalogCodec {
                 group.getReplicas(),
                 group.getMoves(),
                 change.equals(Change.NONE) ? Change.NONE : change, // Idle groups share one instance.
-                fromProto(group.getSeed()));
+                fromProto(group.getSeed()),
+                fromProto(group.getFailure()));
     }
 }

@@ -8,7 +8,8 @@ import java.util.List;
  *
  * <p>The catalog starts in format 1, and {@link Upgrade} switches it to format 2. {@code Upgrade} may be proposed only
  * when the catalog's log has reached feature level 9. {@link Resize}, {@link Cancel}, {@link Dropped} and {@link
- * Repair} may be proposed only after {@code Upgrade}.
+ * Repair} may be proposed only after {@code Upgrade}. {@link CreatePlaced}, {@link Place}, {@link Failed} and {@link
+ * Replace} also need feature level 15. What they store makes the catalog's format 3.
  */
 public sealed interface CatalogCommand {
 
@@ -75,6 +76,19 @@ public sealed interface CatalogCommand {
 
     /** Adds the replicas that groups lack, and moves replicas out of zones whose loss would stop a group. */
     record Repair(List<Integer> heard) implements CatalogCommand {}
+
+    /** Creates a placed group on the given hosts, which are in ascending order. */
+    record CreatePlaced(String type, String name, List<Integer> hosts, GroupEntry.Seed seed)
+            implements CatalogCommand {}
+
+    /** Moves a group to the given hosts, which are in ascending order, and makes it a placed group. */
+    record Place(String name, List<Integer> hosts) implements CatalogCommand {}
+
+    /** Reports that the new replica of a moving group has stopped. */
+    record Failed(int group, GroupEntry.Failure failure) implements CatalogCommand {}
+
+    /** Records which host is about to replace another, and so inherits its placed groups. */
+    record Replace(int host, int successor) implements CatalogCommand {}
 
     /**
      * The result of a command.

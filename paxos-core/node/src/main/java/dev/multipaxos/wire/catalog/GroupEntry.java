@@ -2,7 +2,9 @@ package dev.multipaxos.wire.catalog;
 
 import dev.multipaxos.core.Quorums;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,10 +19,11 @@ import org.jspecify.annotations.Nullable;
  * @param preferred the preferred leader's host; 0 if there is no preference
  * @param ending whether the group is being removed; if so, {@code placements} lists only the replicas that may still be
  *     running
- * @param replicas the wanted number of replicas, or {@link #UNSTATED}
+ * @param replicas the wanted number of replicas, {@link #UNSTATED} or {@link #PLACED}
  * @param moves how many changes of the group's hosts have been requested
  * @param change the change of the group's hosts that is in progress
  * @param seed the data that the group starts with
+ * @param failure why the last requested move has failed
  */
 public record GroupEntry(
         int id,
@@ -33,7 +36,8 @@ public record GroupEntry(
         int replicas,
         int moves,
         Change change,
-        Seed seed) {
+        Seed seed,
+        Failure failure) {
 
     /** The prefix of the group types of {@code paxos-ranges}, whose transactions span groups. */
     public static final String RANGES_TYPE_PREFIX = "ranges/";
@@ -51,6 +55,29 @@ public record GroupEntry(
         public static final Seed NONE = new Seed(0, 0);
     }
 
+    /**
+     * The failure of a replica that a move has created. The catalog keeps it until the next request to move the group,
+     * or until the replica's host restarts.
+     *
+     * @param member the replica's member id; 0 only in {@link #NONE}
+     */
+    public record Failure(int member, String reason) {
+        public static final Failure NONE = new Failure(0, "");
+
+        public int host() {
+            return Placement.hostOf(member);
+        }
+
+        public boolean exists() {
+            return member != 0;
+        }
+
+        /** {@return a clause for messages} */
+        public String describe() {
+            return "its new replica on host " + host() + " has stopped: " + reason;
+        }
+    }
+
     /** The number of replicas that a group gets if the application specifies none. */
     public static final int REPLICAS_DEFAULT = 3;
 
@@ -63,6 +90,9 @@ public record GroupEntry(
      * because the application requested that size, or because there were too few hosts.
      */
     public static final int UNSTATED = 0;
+
+    /** The value of {@code replicas} for a placed group: one whose hosts the application has named. */
+    public static final int PLACED = -1;
 
     /**
      * A change of a group's hosts, which is also called a move. If another move is requested before the change is
@@ -139,7 +169,8 @@ public record GroupEntry(
                 initialMembers.size(),
                 placements.stream().mapToInt(Placement::moves).max().orElse(0),
                 impliedChange(initialMembers.size(), placements, ending),
-                Seed.NONE);
+                Seed.NONE,
+                Failure.NONE);
     }
 
     private static Change impliedChange(int size, List<Placement> placements, boolean ending) {
@@ -159,6 +190,26 @@ public record GroupEntry(
         return some.stream().map(Placement::host).sorted().toList();
     }
 
+    /**
+     * {@return the hosts of a placed group, in ascending order}
+     *
+     * @throws IllegalArgumentException if no group can have these hosts
+     */
+    public static List<Integer> checkHosts(Collection<Integer> hosts) {
+        if (hosts.isEmpty() || hosts.size() > REPLICAS_MAX) {
+            throw new IllegalArgumentException(
+                    "a group needs between 1 and " + REPLICAS_MAX + " hosts, not " + hosts.size());
+        }
+        List<Integer> sorted = List.copyOf(new TreeSet<>(hosts));
+        if (sorted.size() < hosts.size()) {
+            throw new IllegalArgumentException("the hosts " + hosts + " must all be different");
+        } else if (sorted.getFirst() < 1 || sorted.getLast() > HostEntry.ID_MAX) {
+            throw new IllegalArgumentException(
+                    "the ids of the hosts " + hosts + " must be from 1 to " + HostEntry.ID_MAX);
+        }
+        return sorted;
+    }
+
     /** {@return the entry of a new group} */
     public static GroupEntry bootstrapped(int id, String type, String name, List<Integer> hosts, int replicas) {
         List<Integer> initialMembers = hosts.stream().sorted().toList();
@@ -166,7 +217,18 @@ public record GroupEntry(
                 .map(host -> new Placement(host, id, false))
                 .toList();
         return new GroupEntry(
-                id, type, name, initialMembers, placements, 0, false, replicas, 0, Change.NONE, Seed.NONE);
+                id,
+                type,
+                name,
+                initialMembers,
+                placements,
+                0,
+                false,
+                replicas,
+                0,
+                Change.NONE,
+                Seed.NONE,
+                Failure.NONE);
     }
 
     /** {@return a copy without the information that format 1 cannot store} */
@@ -220,7 +282,33 @@ public record GroupEntry(
 
     /** {@return the wanted number of replicas} */
     public int wanted() {
-        return replicas == UNSTATED ? REPLICAS_DEFAULT : replicas;
+        return isPlaced() ? hosts().size() : replicas == UNSTATED ? REPLICAS_DEFAULT : replicas;
+    }
+
+    /** {@return whether the group moves only when it is told to} */
+    public boolean isPlaced() {
+        return replicas == PLACED;
+    }
+
+    /** {@return the hosts that are known to have the group's data} The destination of a move may not have it yet. */
+    public List<Integer> holders() {
+        return isMoving() ? change.formerHosts() : hosts();
+    }
+
+    /** {@return whether the change in progress waits for a replica that has failed} */
+    public boolean awaitsFailedReplica() {
+        return failure.exists() && isArriving(failure.member());
+    }
+
+    /** {@return whether the change in progress has created a member, and still wants it} */
+    public boolean isArriving(int member) {
+        return isMoving()
+                && placements.stream().skip(actual()).anyMatch(one -> one.member() == member && !one.leaving());
+    }
+
+    /** {@return whether format 2 of the catalog cannot store this entry} */
+    public boolean needsThirdFormat() {
+        return isPlaced() || change.formerReplicas() == PLACED || failure.exists();
     }
 
     /** {@return the number of replicas after the last change that is complete} */
@@ -285,39 +373,59 @@ public record GroupEntry(
                         change.formerReplicas(),
                         Math.min(change.smallest(), hosts.size()))
                 : new Change(number, before, replicas, hosts.size());
-        return new GroupEntry(id, type, name, initialMembers, all, leader, ending, replicas, moves + 1, amended, seed);
+        return new GroupEntry(
+                id, type, name, initialMembers, all, leader, ending, replicas, moves + 1, amended, seed, Failure.NONE);
     }
 
     /** {@return a copy in which the change in progress is complete} */
     public GroupEntry settled() {
         return new GroupEntry(
-                id, type, name, initialMembers, staying(), preferred, ending, replicas, moves, Change.NONE, seed);
+                id,
+                type,
+                name,
+                initialMembers,
+                staying(),
+                preferred,
+                ending,
+                replicas,
+                moves,
+                Change.NONE,
+                seed,
+                failure);
     }
 
     public GroupEntry seeded(Seed with) {
         return new GroupEntry(
-                id, type, name, initialMembers, placements, preferred, ending, replicas, moves, change, with);
+                id, type, name, initialMembers, placements, preferred, ending, replicas, moves, change, with, failure);
+    }
+
+    public GroupEntry failed(Failure why) {
+        return new GroupEntry(
+                id, type, name, initialMembers, placements, preferred, ending, replicas, moves, change, seed, why);
     }
 
     public GroupEntry wanting(int count) {
         return new GroupEntry(
-                id, type, name, initialMembers, placements, preferred, ending, count, moves, change, seed);
+                id, type, name, initialMembers, placements, preferred, ending, count, moves, change, seed, failure);
     }
 
     public GroupEntry preferring(int host) {
-        return new GroupEntry(id, type, name, initialMembers, placements, host, ending, replicas, moves, change, seed);
+        return new GroupEntry(
+                id, type, name, initialMembers, placements, host, ending, replicas, moves, change, seed, failure);
     }
 
     public GroupEntry asEnding() {
         Change last = ending || isMoving() ? change : new Change(0, List.of(), 0, placements.size());
-        return new GroupEntry(id, type, name, initialMembers, placements, preferred, true, replicas, moves, last, seed);
+        return new GroupEntry(
+                id, type, name, initialMembers, placements, preferred, true, replicas, moves, last, seed, failure);
     }
 
     /** {@return a copy without the placements on a host} */
     public GroupEntry endedOn(int host) {
         List<Placement> left =
                 placements.stream().filter(one -> one.host() != host).toList();
-        return new GroupEntry(id, type, name, initialMembers, left, preferred, ending, replicas, moves, change, seed);
+        return new GroupEntry(
+                id, type, name, initialMembers, left, preferred, ending, replicas, moves, change, seed, failure);
     }
 
     /** {@return whether the group can be restored correctly only if other groups are restored to the same moment} */

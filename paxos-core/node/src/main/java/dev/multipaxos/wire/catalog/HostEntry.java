@@ -12,9 +12,17 @@ import java.util.List;
  * @param retired whether the host is retired, which means that its groups are moved away and the host is then removed
  * @param zone the host's failure domain; empty if it has none
  * @param role whether the host runs state machines
+ * @param successor the host that inherits the placed groups when this one is retired; 0 if there is none
  */
 public record HostEntry(
-        int id, long storageId, List<String> types, int groupsMax, boolean retired, String zone, Role role) {
+        int id,
+        long storageId,
+        List<String> types,
+        int groupsMax,
+        boolean retired,
+        String zone,
+        Role role,
+        int successor) {
 
     /** The maximum host id. */
     public static final int ID_MAX = 9_999;
@@ -36,6 +44,12 @@ public record HostEntry(
         types = List.copyOf(types);
     }
 
+    /** Creates the entry that a running host announces. */
+    public HostEntry(
+            int id, long storageId, List<String> types, int groupsMax, boolean retired, String zone, Role role) {
+        this(id, storageId, types, groupsMax, retired, zone, role, 0);
+    }
+
     /** Creates an entry for format 1 of the catalog, which has no zones or roles. */
     public HostEntry(int id, long storageId, List<String> types, int groupsMax, boolean retired) {
         this(id, storageId, types, groupsMax, retired, "", Role.UNKNOWN);
@@ -47,6 +61,10 @@ public record HostEntry(
 
     public HostEntry asRetired() {
         return new HostEntry(id, storageId, types, groupsMax, true, zone, role);
+    }
+
+    public HostEntry succeededBy(int host) {
+        return new HostEntry(id, storageId, types, groupsMax, retired, zone, role, host);
     }
 
     /** {@return a copy without the information that format 1 cannot store} */

@@ -23,7 +23,14 @@ public record GroupPage(List<Row> groups, int next, boolean filtered) {
      * @param replica the status of the responding host's replica in text form; empty if the host has no replica
      */
     public record Row(
-            int id, String name, String type, List<Integer> hosts, boolean moving, int preferred, String replica) {
+            int id,
+            String name,
+            String type,
+            List<Integer> hosts,
+            boolean moving,
+            int preferred,
+            boolean placed,
+            String replica) {
 
         /** {@return an upper bound on the encoded size} */
         public int bytesMax() {
@@ -42,6 +49,7 @@ public record GroupPage(List<Row> groups, int next, boolean filtered) {
                     .addAllHosts(row.hosts())
                     .setMoving(row.moving())
                     .setPreferred(row.preferred())
+                    .setPlaced(row.placed())
                     .setReplica(row.replica()));
         }
         return Bytes.wrap(page.build().toByteArray());
@@ -60,6 +68,7 @@ public record GroupPage(List<Row> groups, int next, boolean filtered) {
                                     List.copyOf(row.getHostsList()),
                                     row.getMoving(),
                                     row.getPreferred(),
+                                    row.getPlaced(),
                                     row.getReplica()))
                             .toList(),
                     page.getNext(),

@@ -11,6 +11,8 @@ import dev.multipaxos.core.Message;
 import dev.multipaxos.core.Parameters;
 import dev.multipaxos.core.Replica;
 import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class GroupViewTest {
@@ -18,7 +20,8 @@ class GroupViewTest {
     private static final long INTERVAL_NANOS = 10_000_000_000L;
 
     private long now = Long.MAX_VALUE - 100 * INTERVAL_NANOS; // The clock overflows during the test.
-    private final GroupView view = new GroupView(now, false);
+    private final List<GroupView.Leader> leaders = new ArrayList<>();
+    private final GroupView view = new GroupView(now, false, leaders::add);
 
     @Test
     void the_leadership_transfer_backoff_is_capped_at_64_intervals_and_resets_for_a_new_leader() {

@@ -34,6 +34,8 @@ final class SteppedHosts extends SimulatedHosts<SteppedHost> implements TimeSour
 
     IntFunction<List<GroupType<?, ?, ?>>> otherTypes = host -> List.of(); // called at each start of a host
 
+    List<Ledger.Kind> kinds = List.of(Ledger.Kind.values()); // those of the groups that a load creates
+
     private int calls;
 
     SteppedHosts(long seed) {
@@ -80,7 +82,6 @@ final class SteppedHosts extends SimulatedHosts<SteppedHost> implements TimeSour
 
     @Override
     GroupType<?, ?, ?> typeFor(SimulatedHost at, String name, SplittableRandom choice) {
-        List<Ledger.Kind> kinds = List.of(Ledger.Kind.values());
         Ledger.Kind kind = kinds.get(choice.nextInt(kinds.size()));
         // Only the first ten groups, whose names are g0 to g9, may have large snapshots.
         return host(at.id).type(kind == Ledger.Kind.LARGE && name.length() > 2 ? Ledger.Kind.SMALL : kind);

@@ -66,6 +66,16 @@ public final class ListenerGroup<L> {
             }
 
             @Override
+            public void groupLeaderChanged(String group, int leader, long term) {
+                all.call(to -> to.groupLeaderChanged(group, leader, term));
+            }
+
+            @Override
+            public void groupHostsChanged(String group, List<Integer> hosts) {
+                all.call(to -> to.groupHostsChanged(group, hosts));
+            }
+
+            @Override
             public void groupLeft(String group, int store) {
                 all.call(to -> to.groupLeft(group, store));
             }

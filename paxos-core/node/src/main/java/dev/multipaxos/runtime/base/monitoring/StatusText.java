@@ -43,7 +43,21 @@ public final class StatusText {
     private static final NodeStatus BLANK_NODE = NodeStatus.builder().build();
 
     private static final GroupStatus BLANK_GROUP = new GroupStatus(
-            "", "", GroupStatus.State.OPENING, List.of(), false, 0, Duration.ZERO, 0, 0, 0, Duration.ZERO, null, 0, 0);
+            "",
+            "",
+            GroupStatus.State.OPENING,
+            List.of(),
+            false,
+            0,
+            Duration.ZERO,
+            0,
+            0,
+            0,
+            Duration.ZERO,
+            null,
+            0,
+            0,
+            0);
 
     private static final HostStatus BLANK_HOST = new HostStatus(
             0,
@@ -295,7 +309,8 @@ public final class StatusText {
                 fields.millis("executingMillis", status.executing()),
                 failure(fields, status.failure()),
                 fields.integer("replicas", status.replicas()),
-                fields.integer("wantedReplicas", status.wantedReplicas()));
+                fields.integer("wantedReplicas", status.wantedReplicas()),
+                fields.number("term", status.term()));
     }
 
     private static SecurityStatus security(StatusFields fields, SecurityStatus status) {

@@ -16,7 +16,7 @@ public final class TermTracker {
      * {@return a number that is ordered like the ballot} The ballot's round alone would not do, because two members can
      * lead in the same round.
      */
-    static long tokenOf(Ballot ballot) {
+    public static long tokenOf(Ballot ballot) {
         return (ballot.round() << (Integer.SIZE - 1)) | ballot.node();
     }
 

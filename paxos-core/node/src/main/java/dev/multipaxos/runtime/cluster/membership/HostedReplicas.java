@@ -14,6 +14,15 @@ public interface HostedReplicas {
         return "";
     }
 
+    /**
+     * Records which host inherits the placed groups of a host that it is about to replace.
+     *
+     * @return false if the record is not complete yet, so that the replacement must wait
+     */
+    default boolean recordSuccessor(int host, int successor) {
+        return true;
+    }
+
     /** {@return whether the list of hosts has the entry of a host, which the host adds after it has become a member} */
     default boolean isAnnounced(int host) {
         return true;

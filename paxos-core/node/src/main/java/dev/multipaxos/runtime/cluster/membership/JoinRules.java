@@ -96,7 +96,14 @@ record JoinRules(
                 return "member " + node + " must respond to the leader once before the first membership change";
             }
         }
-        return lossOfTolerance(request);
+        String loss = lossOfTolerance(request);
+        if (!loss.isEmpty() || request.removed().isEmpty()) {
+            return loss;
+        }
+        int replaced = request.removed().iterator().next();
+        return replicas.recordSuccessor(replaced, request.added().iterator().next())
+                ? ""
+                : "the catalog is recording who inherits the placed groups of host " + replaced;
     }
 
     /** An additional voter would raise the quorum, which the remaining members might then be unable to form alone. */

@@ -77,14 +77,26 @@ public record StartCheck(MemberOptions options, List<Store> stores) {
         }
         List<String> ephemeral = ephemeralStorage(locality);
         if (!ephemeral.isEmpty() && EmptyDirectory.isEmpty(storage)) {
-            throw new IOException(String.join(", and ", ephemeral)
-                    + ", so the data would be lost with the container or at a power failure. Mount a persistent"
-                    + " volume there, or correct the path. If the data need not last, use allowEphemeralStorage(true)"
-                    + " (allow-ephemeral-storage=true)");
+            throw refusalOf(ephemeral);
         }
         if (options.joinConfig == null && !bootstrapsByItself(options)) {
             requireData(storage);
         }
+    }
+
+    /** Runs before a running host first writes to the stores. */
+    public void beforeFirstUseOfStores() throws IOException {
+        List<String> ephemeral = isEphemeralAllowed(Locality.of(options)) ? List.of() : ephemeralStores();
+        if (!ephemeral.isEmpty()) {
+            throw refusalOf(ephemeral);
+        }
+    }
+
+    private static IOException refusalOf(List<String> ephemeral) {
+        return new IOException(String.join(", and ", ephemeral)
+                + ", so the data would be lost with the container or at a power failure. Mount a persistent"
+                + " volume there, or correct the path. If the data need not last, use allowEphemeralStorage(true)"
+                + " (allow-ephemeral-storage=true)");
     }
 
     /** {@return whether a member with an empty directory creates a cluster without {@code init}} */
@@ -124,11 +136,21 @@ public record StartCheck(MemberOptions options, List<Store> stores) {
     }
 
     private List<String> ephemeralStorage(Locality locality) {
-        if (locality.isLocal() || options.allowEphemeralStorage) {
+        if (isEphemeralAllowed(locality)) {
             return List.of();
         }
         List<String> found = new ArrayList<>();
         addIfEphemeral(found, options.storage(), options.storage().fileSystemType());
+        found.addAll(ephemeralStores());
+        return List.copyOf(found);
+    }
+
+    private boolean isEphemeralAllowed(Locality locality) {
+        return locality.isLocal() || options.allowEphemeralStorage;
+    }
+
+    private List<String> ephemeralStores() {
+        List<String> found = new ArrayList<>();
         for (Store store : stores) {
             if (store.directory() != null) {
                 addIfEphemeral(found, store, FileSystemTypes.of(store.directory()));

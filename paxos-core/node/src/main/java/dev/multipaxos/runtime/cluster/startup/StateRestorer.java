@@ -36,13 +36,19 @@ final class StateRestorer {
      * @param settings the node's settings, with an open storage
      * @param start the storage's bootstrap configuration, and the kind of member
      * @param execution the state to restore
+     * @param store has the snapshots
      * @param trimmedUpTo the slot up to which the log alone cannot rebuild the state
      */
-    StateRestorer(GroupConfig<?, ?> settings, StartupInfo start, Execution<?, ?> execution, long trimmedUpTo) {
+    StateRestorer(
+            GroupConfig<?, ?> settings,
+            StartupInfo start,
+            Execution<?, ?> execution,
+            SnapshotStore store,
+            long trimmedUpTo) {
         this.settings = settings;
         this.execution = execution;
         this.trimmedUpTo = trimmedUpTo;
-        this.store = settings.storage().snapshots();
+        this.store = store;
         this.reader = new SnapshotRestorer(store, start.bootstrap().record(), execution);
         this.advice = start.advice();
     }
@@ -129,7 +135,8 @@ final class StateRestorer {
 
     /** {@return whether the state is in a store} A witness may run on the directory of a member that had one. */
     private boolean usesStore() throws StorageException {
-        return execution.isDurable() || new RecordedStores(settings.storage()).has(RecordedStores.NODE);
+        return execution.isDurable()
+                || (!execution.savesDirectories() && new RecordedStores(settings.storage()).has(RecordedStores.NODE));
     }
 
     /** {@return why the node lacks its state, given that it has no usable snapshot} */
@@ -137,6 +144,9 @@ final class StateRestorer {
         if (execution.isDurable()) {
             return "it has lost " + LostData.of(settings.stateMachine(), Math.max(0, opened))
                     + ", and no local snapshot can replace it";
+        }
+        if (execution.savesDirectories()) {
+            return "its last save is missing or cannot be used";
         }
         // The directory of an earlier version does not record that a group had a store.
         return "its snapshot is missing or cannot be used (if "

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.cluster.startup;
 
+import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.PaxosException.StorageRefused;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.core.Ballot;
@@ -18,6 +19,7 @@ import dev.multipaxos.runtime.replication.peer.FeatureLevelUpgrade;
 import dev.multipaxos.runtime.replication.peer.NodeIdentity;
 import dev.multipaxos.runtime.replication.peer.ReplacementAdvice;
 import dev.multipaxos.runtime.replication.snapshot.InitialSnapshotState;
+import dev.multipaxos.runtime.state.checkpoint.SaveStore;
 import dev.multipaxos.runtime.state.execution.Execution;
 import dev.multipaxos.runtime.state.execution.ResultSink;
 import dev.multipaxos.runtime.state.execution.SlotExecution;
@@ -41,6 +43,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntPredicate;
 
 /**
  * Recovers a node's state from its storage: restores a snapshot, executes the chosen slots after it, and keeps the rest
@@ -54,11 +57,14 @@ public final class StorageRecovery {
     private final StartupInfo start;
     private final BootstrapCheck initialBootstrap;
     private final Execution<?, ?> execution;
+    private final SnapshotStore snapshots;
     private final SlotExecution slots;
     private final AtomicBoolean executed;
     private final RecordAppender records;
     // the state machine's store holds data from before the cluster existed, and has not recorded slot 1 yet
     private boolean importPending;
+    // the state machine saves directories, and has loaded none yet. A start that fails early keeps the live data
+    private boolean loadPending;
     private long lastSlot; // the last slot that the state includes, during the replay
 
     /**
@@ -67,6 +73,7 @@ public final class StorageRecovery {
      * @param settings the node's settings, with an open storage
      * @param start the storage's bootstrap configuration, and the member's own address
      * @param execution the state to restore from a snapshot
+     * @param snapshots has the member's snapshots
      * @param slots executes the slots after the snapshot
      * @param executed set as soon as the state machine may have been modified
      */
@@ -74,6 +81,7 @@ public final class StorageRecovery {
             GroupConfig<?, ?> settings,
             StartupInfo start,
             Execution<?, ?> execution,
+            SnapshotStore snapshots,
             SlotExecution slots,
             AtomicBoolean executed) {
         this.settings = settings;
@@ -81,6 +89,7 @@ public final class StorageRecovery {
         this.start = start;
         this.initialBootstrap = start.bootstrap();
         this.execution = execution;
+        this.snapshots = snapshots;
         this.slots = slots;
         this.executed = executed;
         this.records = new RecordAppender(storage, settings.group());
@@ -90,10 +99,12 @@ public final class StorageRecovery {
      * Runs the recovery.
      *
      * @param opened the identity of the storage
+     * @param isStoreInUse whether the member's host has a replica with a given number
      * @throws StorageException if the storage cannot be read, or if the node has voted in a cluster with another
      *     bootstrap configuration; in that case nothing was executed
      */
-    public RecoveredState recover(DurableStorage.Identity opened, TimeSource time) throws StorageException {
+    public RecoveredState recover(DurableStorage.Identity opened, IntPredicate isStoreInUse, TimeSource time)
+            throws StorageException {
         long startNanos = System.nanoTime();
         checkRequired();
         long trimmedUpTo = storage.trimmedUpTo(settings.group());
@@ -102,13 +113,17 @@ public final class StorageRecovery {
             throw initialBootstrap.refusal(settings.node());
         }
         executed.set(true); // set first: opening the store or restoring a snapshot may fail half-way
-        long stored = openStore();
+        long stored = openStore(isStoreInUse);
         StoreCheck store = new StoreCheck(settings, initialBootstrap, opened.storageId(), execution, stored);
         execution.identity().bindTo(opened.storageId(), initialBootstrap.cluster());
         importPending = store.importsData();
+        if (snapshots instanceof SaveStore saves && !importPending) {
+            DirectoryStart.claim(saves);
+        }
         long beforeNanos = time.nanoTime();
-        StateRestorer restorer = new StateRestorer(settings, start, execution, trimmedUpTo);
+        StateRestorer restorer = new StateRestorer(settings, start, execution, snapshots, trimmedUpTo);
         StateAtStart begin = restore(restorer, importPending ? store.slot() : stored);
+        loadPending = execution.savesDirectories() && begin.slot() == 0;
         long restoreNanos = begin.snapshot().slot() == 0 ? 0 : time.nanoTime() - beforeNanos;
         ReplayCheck responses = new ReplayCheck(
                 execution.responses(), begin.slot(), settings.limits().ring());
@@ -161,7 +176,13 @@ public final class StorageRecovery {
             checkRestored(origin, begin.slot(), durable.executed());
         }
         checkRepairable(durable, journal, begin.slot() < trimmedUpTo);
-        if (importPending) {
+        finishLoad();
+        if (importPending && snapshots instanceof SaveStore saves) {
+            finishImport();
+            begin = DirectoryStart.importExistingData(
+                    saves, execution, bootstrapCheck.record(), time.currentTimeMillis());
+            recordImport(journalMetadata);
+        } else if (importPending) {
             recordImport(journalMetadata);
         }
         if (journal.damagedUpTo() >= 0) {
@@ -291,13 +312,15 @@ public final class StorageRecovery {
     }
 
     private boolean hasSnapshot() throws StorageException {
-        SnapshotStore snapshots = storage.snapshots();
-        return snapshots.latest(settings.group()) != null || snapshots.onTrial(settings.group()) != null;
+        SnapshotStore files = storage.snapshots();
+        return files.latest(settings.group()) != null || files.onTrial(settings.group()) != null;
     }
 
-    private long openStore() throws StorageException {
+    private long openStore(IntPredicate isStoreInUse) throws StorageException {
         try {
-            return execution.open();
+            return snapshots instanceof SaveStore saves && saves.check(isStoreInUse)
+                    ? DurableStateMachine.EXISTING_DATA
+                    : execution.open();
         } catch (StorageException e) {
             throw e;
         } catch (IOException e) {
@@ -317,6 +340,7 @@ public final class StorageRecovery {
 
     private void execute(long slot, Value value) {
         executed.setPlain(true);
+        finishLoad();
         finishImport();
         slots.execute(slot, value, ResultSink.NONE);
         Thread.interrupted(); // a command may have left the interrupt flag set
@@ -335,6 +359,14 @@ public final class StorageRecovery {
         }
         finishImport();
         LOG.info("node {} uses the existing data in its store as the initial state of the cluster", settings.node());
+    }
+
+    private void finishLoad() {
+        if (loadPending) {
+            loadPending = false;
+            executed.set(true);
+            execution.loadEmpty();
+        }
     }
 
     private void finishImport() {
@@ -457,7 +489,7 @@ public final class StorageRecovery {
      *     advises another start, which can restore it
      */
     private void retryUnreadSnapshot() throws StorageException {
-        SnapshotStore.Id id = storage.snapshots().readAgain(settings.group());
+        SnapshotStore.Id id = snapshots.readAgain(settings.group());
         if (id != null) {
             throw new StorageException(
                     StorageException.Code.IO_FAILED,

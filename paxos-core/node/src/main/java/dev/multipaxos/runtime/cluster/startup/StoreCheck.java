@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.cluster.startup;
 
 import dev.multipaxos.DurableStateMachine;
+import dev.multipaxos.StoreReporter;
 import dev.multipaxos.core.Record;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.base.config.GroupConfig;
@@ -40,6 +41,7 @@ final class StoreCheck {
 
     private final GroupConfig<?, ?> settings;
     private final Kind kind;
+    private final boolean savesDirectories;
     private final long storeSlot;
     private final long storeMillis;
     private final long trimmedUpTo;
@@ -72,10 +74,12 @@ final class StoreCheck {
             throws StorageException {
         this.settings = settings;
         this.recorded = new RecordedStores(settings.storage());
-        if (settings.stateMachine() instanceof DurableStateMachine<?, ?> durable) {
-            recorded.put(RecordedStores.NODE, durable.storeDirectory());
+        this.savesDirectories = execution.savesDirectories();
+        if ((hasStore() || savesDirectories) && settings.stateMachine() instanceof StoreReporter store) {
+            recorded.put(RecordedStores.NODE, store.storeDirectory());
         } else if (recorded.has(RecordedStores.NODE) && !execution.isWitness()) {
-            throw recorded.forgotten(RecordedStores.NODE, "start the node with its DurableStateMachine again");
+            throw recorded.forgotten(
+                    RecordedStores.NODE, "start the node with its DurableStateMachine or DirectoryStateMachine again");
         }
         this.storeSlot = opened == DurableStateMachine.EXISTING_DATA ? 1 : Math.max(0, opened);
         this.storeMillis = execution.logTimeMillis();
@@ -106,7 +110,10 @@ final class StoreCheck {
     private boolean hasSnapshot() {
         SnapshotStore snapshots = settings.storage().snapshots();
         try {
-            return snapshots.latest(settings.group()) != null || snapshots.onTrial(settings.group()) != null;
+            SnapshotStore.Id latest = snapshots.latest(settings.group());
+            // An interrupted start may have saved the existing data already.
+            return (latest != null && latest.slot() > (savesDirectories ? 1 : 0))
+                    || snapshots.onTrial(settings.group()) != null;
         } catch (StorageException e) {
             return true; // the snapshot is corrupt, which is reported when it is needed
         }
@@ -156,7 +163,7 @@ final class StoreCheck {
             case Record.Promised _ -> {}
         }
         hasLog |= chosenUpTo > 0 || installed > 0;
-        if (kind == Kind.EXISTING_DATA && (hasFirstSlot || installed > 1)) {
+        if (kind == Kind.EXISTING_DATA && (hasFirstSlot || installed > 1 || (savesDirectories && hasLog))) {
             throw logNotEmpty();
         } else if (kind == Kind.UNBOUND && !isDamaged && (storeMillis < chosenMillis || isNewerThanLog())) {
             throw foreign("holds slot " + storeSlot + " with other commands than the log in this directory");
@@ -195,7 +202,9 @@ final class StoreCheck {
      * @throws StorageException {@code FOREIGN} if the node must not use the store
      */
     void finish() throws StorageException {
-        if (kind == Kind.UNBOUND && !hasLog && !mayBootstrap) {
+        if (kind == Kind.EXISTING_DATA && savesDirectories && hasLog) {
+            throw logNotEmpty();
+        } else if (kind == Kind.UNBOUND && !hasLog && !mayBootstrap) {
             throw foreign("holds slot " + storeSlot + ", but no log in this directory has produced it");
         }
         recorded.save();
@@ -220,12 +229,16 @@ final class StoreCheck {
     }
 
     private StorageException existingData(String problem) {
+        String toKeep = settings instanceof NodeSettings
+                ? "bootstrap a cluster of one member with it, on an empty directory, and then add members whose stores are empty"
+                : "create a group on this host alone, with create(type, name, hosts), and then add hosts whose stores are empty";
         return new StorageException(
                 StorageException.Code.FOREIGN,
-                "the state machine's own store of node " + settings.node() + " reports EXISTING_DATA, but " + problem
-                        + ". The store was not changed. To keep its data, bootstrap a cluster of one member with it, on an empty"
-                        + " directory, and then add members whose stores are empty. To receive the state of the current cluster"
-                        + " instead, move the store away and start with an empty one, without RocksStore.importFrom",
+                "the state machine's own store of node " + settings.node()
+                        + (savesDirectories ? " has existing data" : " reports EXISTING_DATA") + ", but " + problem
+                        + ". The store was not changed. To keep its data, " + toKeep
+                        + ". To receive the state of the current cluster instead, move the store away and start with an empty one"
+                        + (savesDirectories ? "" : ", without RocksStore.importFrom"),
                 null);
     }
 

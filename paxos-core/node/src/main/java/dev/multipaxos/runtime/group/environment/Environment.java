@@ -97,6 +97,16 @@ public interface Environment extends AdmissionControl.ProcessState {
         return true;
     }
 
+    /** {@return the number of the replica's store on its host; 0 for a node} */
+    default int store() {
+        return 0;
+    }
+
+    /** {@return whether the catalog places a replica with this number on the host} Any thread may call this. */
+    default boolean isStoreInUse(int store) {
+        return false;
+    }
+
     /** {@return whether the member belongs to a group of a host} */
     default boolean isHosted() {
         return false;

@@ -1,6 +1,7 @@
 package dev.multipaxos.runtime.host.catalog;
 
 import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.catalog.CatalogCodec;
 import dev.multipaxos.wire.catalog.GroupEntry;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
@@ -18,6 +19,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * may read it.
  */
 public final class Catalog {
+    private static final int NAMES_MAX = 5;
 
     private final Map<Integer, HostEntry> hosts = new ConcurrentSkipListMap<>();
     private final Map<Integer, GroupEntry> groups = new ConcurrentSkipListMap<>();
@@ -32,6 +35,7 @@ public final class Catalog {
     // For each host, the number of replicas that will stay on it, and the number that have yet to leave it.
     private final Map<Integer, Integer> staying = new HashMap<>();
     private final Map<Integer, Integer> leaving = new ConcurrentHashMap<>();
+    private final Map<Integer, GroupEntry> failedMoves = new ConcurrentSkipListMap<>(); // By id.
     private final Queue<Integer> changed = new ConcurrentLinkedQueue<>();
     private final AtomicInteger moves = new AtomicInteger();
     private final AtomicLong version = new AtomicLong();
@@ -108,9 +112,31 @@ public final class Catalog {
         return groups.values();
     }
 
+    /** {@return the placed groups that are on a host, or are moving to it} */
+    public List<GroupEntry> placedOn(int host) {
+        return groups().stream()
+                .filter(group ->
+                        group.isPlaced() && !group.ending() && group.hosts().contains(host))
+                .toList();
+    }
+
+    /** {@return the names of the first few groups, and the number of the others} */
+    static String names(List<GroupEntry> groups) {
+        return groups.stream()
+                        .limit(NAMES_MAX)
+                        .map(group -> PeerText.quoted(group.name()))
+                        .toList()
+                + (groups.size() > NAMES_MAX ? " and " + (groups.size() - NAMES_MAX) + " more" : "");
+    }
+
     /** {@return how many groups have yet to leave a host} */
     public int leaving(int host) {
         return leaving.getOrDefault(host, 0);
+    }
+
+    /** {@return the groups whose last move has failed} */
+    public Stream<GroupEntry> failedMoves() {
+        return failedMoves.values().stream();
     }
 
     /** {@return how many groups are being moved or removed} */
@@ -167,6 +193,7 @@ public final class Catalog {
         count(group, 1);
         GroupEntry before = groups.put(group.id(), group);
         byName.put(group.name(), group);
+        failedMoves.compute(group.id(), (id, was) -> group.failure().exists() && !group.ending() ? group : null);
         if (before != null) {
             count(before, -1);
         }
@@ -176,6 +203,7 @@ public final class Catalog {
     void remove(int id) {
         GroupEntry before = Objects.requireNonNull(groups.remove(id), "the caller has looked up the group");
         byName.remove(before.name(), before);
+        failedMoves.remove(id);
         count(before, -1);
         changed.add(id);
     }

@@ -1,5 +1,7 @@
 package dev.multipaxos.runtime.host.catalog;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.multipaxos.Codec;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
@@ -11,18 +13,23 @@ import dev.multipaxos.wire.catalog.CatalogCommand.Announce;
 import dev.multipaxos.wire.catalog.CatalogCommand.Cancel;
 import dev.multipaxos.wire.catalog.CatalogCommand.CatalogResult;
 import dev.multipaxos.wire.catalog.CatalogCommand.Create;
+import dev.multipaxos.wire.catalog.CatalogCommand.CreatePlaced;
 import dev.multipaxos.wire.catalog.CatalogCommand.Dropped;
 import dev.multipaxos.wire.catalog.CatalogCommand.Ended;
+import dev.multipaxos.wire.catalog.CatalogCommand.Failed;
 import dev.multipaxos.wire.catalog.CatalogCommand.Move;
 import dev.multipaxos.wire.catalog.CatalogCommand.Moved;
+import dev.multipaxos.wire.catalog.CatalogCommand.Place;
 import dev.multipaxos.wire.catalog.CatalogCommand.Prefer;
 import dev.multipaxos.wire.catalog.CatalogCommand.Remove;
 import dev.multipaxos.wire.catalog.CatalogCommand.Repair;
+import dev.multipaxos.wire.catalog.CatalogCommand.Replace;
 import dev.multipaxos.wire.catalog.CatalogCommand.Resize;
 import dev.multipaxos.wire.catalog.CatalogCommand.Retire;
 import dev.multipaxos.wire.catalog.CatalogCommand.Spread;
 import dev.multipaxos.wire.catalog.CatalogCommand.Upgrade;
 import dev.multipaxos.wire.catalog.GroupEntry;
+import dev.multipaxos.wire.catalog.GroupEntry.Failure;
 import dev.multipaxos.wire.catalog.GroupEntry.Placement;
 import dev.multipaxos.wire.catalog.HostEntry;
 import java.io.IOException;
@@ -32,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state machine of the {@link Catalog}. It holds the desired state: which groups exist, and on which hosts they
@@ -95,6 +103,10 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Catalo
             case Cancel cancel -> ifUpgraded(() -> inGroup(cancel.name(), this::onCancel));
             case Dropped dropped -> ifUpgraded(() -> onDropped(dropped));
             case Repair repair -> ifUpgraded(() -> onRepair(repair));
+            case CreatePlaced create -> ifUpgraded(() -> onCreatePlaced(create));
+            case Place place -> ifUpgraded(() -> inGroup(place.name(), group -> onPlace(group, place.hosts())));
+            case Failed failed -> ifUpgraded(() -> onFailed(failed));
+            case Replace replace -> ifUpgraded(() -> onReplace(replace));
         };
     }
 
@@ -132,6 +144,11 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Catalo
             return CatalogResult.refused(notAWitness(host.id()));
         }
         catalog.put(known != null && known.retired() ? host.asRetired() : host);
+        for (GroupEntry group : catalog.groups()) {
+            if (group.failure().exists() && group.failure().host() == host.id()) {
+                catalog.put(group.failed(Failure.NONE)); // The restart may have fixed the cause.
+            }
+        }
         return CatalogResult.done(0);
     }
 
@@ -202,18 +219,29 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Catalo
         return CatalogResult.notYet("host " + host + " has not finished joining");
     }
 
-    private CatalogResult onCreateAgain(GroupEntry known, Create wanted) {
+    /** {@return the existing group, unless it is not the one that the caller means} */
+    private static CatalogResult existing(GroupEntry known, String type, GroupEntry.Seed seed) {
         if (known.ending()) {
             return CatalogResult.notYet(
                     named(known.name()) + " is being removed, which waits for hosts " + known.hosts());
-        } else if (!wanted.seed().equals(GroupEntry.Seed.NONE) && !wanted.seed().equals(known.seed())) {
+        } else if (!seed.equals(GroupEntry.Seed.NONE) && !seed.equals(known.seed())) {
             return CatalogResult.refused(
                     named(known.name()) + " already exists: remove it first, or restore under another name");
-        } else if (!known.type().equals(wanted.type())) {
+        } else if (!known.type().equals(type)) {
             return CatalogResult.refused(named(known.name()) + " is there already, of type \"" + known.type()
-                    + "\" and not \"" + wanted.type() + "\"");
-        } else if (!catalog.isUpgraded() || wanted.isDefault() || wanted.replicas() == known.wanted()) {
-            return CatalogResult.done(known.id());
+                    + "\" and not \"" + type + "\"");
+        }
+        return CatalogResult.done(known.id());
+    }
+
+    private CatalogResult onCreateAgain(GroupEntry known, Create wanted) {
+        CatalogResult existing = existing(known, wanted.type(), wanted.seed());
+        if (!existing.refusal().isEmpty()
+                || !catalog.isUpgraded()
+                || known.isPlaced()
+                || wanted.isDefault()
+                || wanted.replicas() == known.wanted()) {
+            return existing;
         } else if (known.replicas() == GroupEntry.UNSTATED
                 && wanted.replicas() == known.initialMembers().size()) {
             return onResize(known, wanted.replicas(), wanted.heard()); // onUpgrade wrongly assumed the default size.
@@ -227,6 +255,47 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Catalo
                 + replicas + ": change the number with setReplicas, or call create without a number";
     }
 
+    private CatalogResult onCreatePlaced(CreatePlaced wanted) {
+        GroupEntry known = catalog.group(wanted.name());
+        if (known != null) {
+            return existing(known, wanted.type(), wanted.seed());
+        }
+        CatalogResult refusal = refusalOfHosts(wanted.name(), wanted.type(), null, wanted.hosts());
+        if (refusal != null) {
+            return refusal;
+        } else if (!catalog.hasNumbers(1)) {
+            return CatalogResult.refused(NO_NUMBERS);
+        }
+        int id = catalog.nextNumber();
+        catalog.put(GroupEntry.bootstrapped(id, wanted.type(), wanted.name(), wanted.hosts(), GroupEntry.PLACED)
+                .seeded(wanted.seed()));
+        return CatalogResult.done(id);
+    }
+
+    private CatalogResult onPlace(GroupEntry group, List<Integer> hosts) {
+        CatalogResult refusal =
+                hosts.equals(group.hosts()) ? null : refusalOfHosts(group.name(), group.type(), group, hosts);
+        return refusal != null ? refusal : change(group, hosts, GroupEntry.PLACED);
+    }
+
+    /** {@return why a group cannot run on the hosts that the application has named; null if it can} */
+    private @Nullable CatalogResult refusalOfHosts(
+            String name, String type, @Nullable GroupEntry group, List<Integer> hosts) {
+        String cannot = named(name) + " cannot run on hosts " + hosts + ": ";
+        for (int host : hosts) {
+            if ((group == null || group.on(host) == null)
+                    && (catalog.host(host) == null || catalog.isUndescribed(host))) {
+                return CatalogResult.notYet(cannot + unknown(host));
+            }
+        }
+        String problem = new PlacementPolicy(catalog, List.of()).problem(hosts, type, group);
+        return problem.isEmpty() ? null : CatalogResult.refused(cannot + problem);
+    }
+
+    private static String unknown(int host) {
+        return "there is no host " + host + ", or it has not finished joining";
+    }
+
     private CatalogResult onResize(GroupEntry group, int replicas, List<Integer> heard) {
         PlacementPolicy policy = new PlacementPolicy(catalog, heard);
         List<Integer> hosts = policy.resized(group, replicas);
@@ -235,7 +304,12 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Catalo
                     0,
                     policy.shortage(named(group.name()), group.type(), replicas, policy.hostsFor(group)),
                     policy.awaitsHosts());
-        } else if (hosts.equals(group.hosts())) {
+        }
+        return change(group, hosts, replicas);
+    }
+
+    private CatalogResult change(GroupEntry group, List<Integer> hosts, int replicas) {
+        if (hosts.equals(group.hosts())) {
             catalog.put(group.wanting(replicas));
         } else if (mayMove(group)) {
             catalog.put(movingTo(group, hosts).wanting(replicas));
@@ -290,7 +364,7 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Catalo
             return CatalogResult.done(group.id());
         }
         if (catalog.host(to) == null) {
-            return CatalogResult.notYet("there is no host " + to + ", or it has not finished joining");
+            return CatalogResult.notYet(unknown(to));
         }
         String problem = !hosts.contains(from)
                 ? "it is on hosts " + hosts
@@ -352,6 +426,29 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Catalo
     }
 
     /**
+     * Cancels a move whose new replica has stopped, and records the reason. A move that cannot be cancelled, such as one
+     * away from a retired host, continues when the replica's host restarts.
+     */
+    private CatalogResult onFailed(Failed report) {
+        GroupEntry group = catalog.group(report.group());
+        if (group != null && group.isArriving(report.failure().member())) {
+            onCancel(group);
+            catalog.put(requireNonNull(catalog.group(group.id())).failed(report.failure()));
+        }
+        return CatalogResult.done(report.group());
+    }
+
+    /** A successor that is replaced before it has inherited passes its inheritance on. */
+    private CatalogResult onReplace(Replace report) {
+        for (HostEntry host : catalog.hosts()) {
+            if (!host.retired() && (host.id() == report.host() || host.successor() == report.host())) {
+                catalog.put(host.succeededBy(report.successor()));
+            }
+        }
+        return CatalogResult.done(0);
+    }
+
+    /**
      * Handles the report that a group has removed a member that the catalog wants to keep. A removed member can never
      * rejoin, so its host gets a new placement with a new member id.
      */
@@ -395,8 +492,12 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Catalo
         }
         PlacementPolicy policy = new PlacementPolicy(catalog, wanted.heard());
         Map<GroupEntry, List<Integer>> targets = new LinkedHashMap<>();
+        CatalogResult refusal = planInheritance(from, policy, targets);
+        if (refusal != null) {
+            return refusal;
+        }
         for (GroupEntry group : catalog.groups()) {
-            if (!group.ending() && group.hosts().contains(from)) {
+            if (!group.ending() && !group.isPlaced() && group.hosts().contains(from)) {
                 List<Integer> hosts = policy.without(group, from);
                 if (hosts.isEmpty() || group.moves() == Placement.MOVES_MAX) {
                     return CatalogResult.notYet("host " + from + " cannot be retired: no other can take its place in "
@@ -417,6 +518,38 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Catalo
         return CatalogResult.done(targets.size());
     }
 
+    /**
+     * Adds the placed groups of a host to the targets, with its successor in its place.
+     *
+     * @return why the host cannot be retired; null if it has no placed groups, or its successor can take all of them
+     */
+    private @Nullable CatalogResult planInheritance(
+            int from, PlacementPolicy policy, Map<GroupEntry, List<Integer>> targets) {
+        List<GroupEntry> placed = catalog.placedOn(from);
+        HostEntry known = catalog.host(from);
+        int successor = known == null ? 0 : known.successor();
+        String cannot = "host " + from + " cannot be retired: ";
+        if (!placed.isEmpty() && successor == 0) {
+            return CatalogResult.refused(cannot + "it has the placed groups " + Catalog.names(placed)
+                    + ", which move only when they are told to. Give them other hosts with setHosts, and retire it"
+                    + " again");
+        }
+        for (GroupEntry group : placed) {
+            List<Integer> hosts = PlacementPolicy.replaced(group.hosts(), from, successor).stream()
+                    .distinct()
+                    .toList();
+            String problem = mayMove(group) ? policy.problem(hosts, group.type(), group) : NO_NUMBERS;
+            if (!problem.isEmpty()) {
+                return CatalogResult.notYet(cannot + "host " + successor
+                        + ", which replaces it, cannot take the placed " + named(group.name()) + ": " + problem
+                        + ". Correct that, or give the group other hosts with setHosts");
+            }
+            policy.plan(group.hosts(), hosts);
+            targets.put(group, hosts);
+        }
+        return null;
+    }
+
     private CatalogResult onSpread(Spread wanted) {
         PlacementPolicy policy = new PlacementPolicy(catalog, wanted.heard());
         if (policy.unannounced() != 0 || policy.undescribed() != 0) {
@@ -429,17 +562,17 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Catalo
         return CatalogResult.done(moves);
     }
 
-    /** A group that is moving is skipped, so that a repair does not interfere with a request of the application. */
     private CatalogResult onRepair(Repair wanted) {
         PlacementPolicy policy = new PlacementPolicy(catalog, wanted.heard());
-        return CatalogResult.done(moveAll(policy, group -> group.isMoving() ? group.hosts() : policy.repaired(group)));
+        return CatalogResult.done(moveAll(policy, policy::repairedAutomatically));
     }
 
-    /** Moves each group to the hosts that the function returns, and returns the number of moves. */
+    /** Moves each group that is not placed to the hosts that the function returns, and returns the number of moves. */
     private int moveAll(PlacementPolicy policy, Function<GroupEntry, List<Integer>> target) {
         int moves = 0;
         for (GroupEntry group : catalog.groups()) {
-            List<Integer> hosts = group.ending() || !mayMove(group) ? group.hosts() : target.apply(group);
+            List<Integer> hosts =
+                    group.ending() || group.isPlaced() || !mayMove(group) ? group.hosts() : target.apply(group);
             if (!hosts.equals(group.hosts())) {
                 policy.plan(group.hosts(), hosts);
                 catalog.put(movingTo(group, hosts));

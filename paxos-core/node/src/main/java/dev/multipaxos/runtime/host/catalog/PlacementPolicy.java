@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * a replica with a state machine.
  *
  * <p>Every host must make the same choice, because the choice is part of the catalog's state machine. Changing these
- * rules therefore needs a new format of the catalog. There are two formats so far, and only format 2 stores the hosts'
- * zones and roles. Lists of a group's hosts are in ascending order.
+ * rules therefore needs a new format of the catalog. Format 1 does not store the hosts' zones and roles.
+ * Lists of a group's hosts are in ascending order.
  */
 final class PlacementPolicy {
 
@@ -131,6 +131,18 @@ final class PlacementPolicy {
         return hosts;
     }
 
+    /**
+     * Like {@link #repaired}, for a repair that nobody has asked for. It leaves a placed group and a moving group alone,
+     * and does not repeat a move that has failed.
+     */
+    List<Integer> repairedAutomatically(GroupEntry group) {
+        if (group.isPlaced() || group.isMoving()) {
+            return group.hosts();
+        }
+        List<Integer> hosts = repaired(group);
+        return group.failure().exists() && hosts.contains(group.failure().host()) ? group.hosts() : hosts;
+    }
+
     private boolean isDescribed(int host) {
         HostEntry entry = catalog.host(host);
         return entry != null && entry.role() != HostEntry.Role.UNKNOWN;
@@ -239,9 +251,28 @@ final class PlacementPolicy {
         } else if (witnesses(hosts) > witnessesMax(hosts.size())) {
             return "host " + to + " is a witness, and more than half of the group's replicas must be full replicas";
         }
-        return zones.isCrowded(hosts) && zones.mostInOne(hosts) > zones.mostInOne(group.hosts())
+        return !group.isPlaced() && zones.isCrowded(hosts) && zones.mostInOne(hosts) > zones.mostInOne(group.hosts())
                 ? "zone \"" + zones.of(to) + "\" would have " + zones.mostInOne(hosts) + " of its " + hosts.size()
                         + " replicas, so the loss of that zone would stop the group"
+                : "";
+    }
+
+    /**
+     * {@return why a group cannot run on the hosts that the application has named; empty if it can} Their zones are no
+     * reason, because the application knows them.
+     *
+     * @param group null for a new group
+     */
+    String problem(List<Integer> hosts, String type, @Nullable GroupEntry group) {
+        for (int host : hosts) {
+            String problem = group == null ? problem(host, type) : problem(host, group);
+            if (!problem.isEmpty()) {
+                return problem;
+            }
+        }
+        return witnesses(hosts) > witnessesMax(hosts.size())
+                ? "hosts " + hosts.stream().filter(catalog::isWitness).toList()
+                        + " are witnesses, which must be fewer than half of a group's hosts"
                 : "";
     }
 

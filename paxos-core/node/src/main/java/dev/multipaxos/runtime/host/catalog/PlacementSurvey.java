@@ -9,7 +9,8 @@ import java.util.TreeMap;
 
 /**
  * Describes the problems with the placement of groups on hosts, such as too few replicas, or too many replicas in one
- * zone. Each problem is described in one sentence for all affected groups, without their names.
+ * zone. Each problem is described in one sentence for all affected groups, without their names. A moving group is
+ * judged by its destination, because more hosts would not help it.
  *
  * @param problems the descriptions of the problems. The key identifies a problem, and does not depend on which groups
  *     are affected
@@ -31,20 +32,19 @@ public record PlacementSurvey(Map<String, String> problems, boolean isRepairable
         Zones zones = policy.zones();
         List<GroupEntry> small = new ArrayList<>();
         Map<String, Integer> crowded = new TreeMap<>();
+        Map<String, Integer> crowdedPlaced = new TreeMap<>();
         boolean isRepairable = false;
         for (GroupEntry group : catalog.groups()) {
             if (group.ending()) {
                 continue;
             }
             List<Integer> hosts = group.hosts();
-            isRepairable = isRepairable
-                    || (!group.isMoving() && !policy.repaired(group).equals(hosts));
-            if (group.actual() < group.wanted()) {
+            isRepairable = isRepairable || !policy.repairedAutomatically(group).equals(hosts);
+            if (hosts.size() < group.wanted()) {
                 small.add(group);
             }
-            List<Integer> current = group.isMoving() ? group.change().formerHosts() : hosts;
-            if (zones.isCrowded(current)) {
-                crowded.merge(zones.largest(current), 1, Integer::sum);
+            if (zones.isCrowded(hosts)) {
+                (group.isPlaced() ? crowdedPlaced : crowded).merge(zones.largest(hosts), 1, Integer::sum);
             }
         }
         Map<String, String> problems = new TreeMap<>();
@@ -53,14 +53,31 @@ public record PlacementSurvey(Map<String, String> problems, boolean isRepairable
                     TOO_FEW,
                     count(small.size()) + (small.size() == 1 ? " has" : " have") + " fewer replicas than wanted"
                             + policy.problems(small.get(0).type())
+                            + failedHosts(small)
                             + ". Groups grow automatically when enough hosts are reachable");
         }
         crowded.forEach((zone, groups) -> problems.put(
                 "zone " + zone,
                 "the loss of zone \"" + zone + "\" would stop " + count(groups)
                         + ". Groups move automatically when hosts in more zones can take them"));
+        crowdedPlaced.forEach((zone, groups) -> problems.put(
+                "placed in zone " + zone,
+                "the loss of zone \"" + zone + "\" would stop " + count(groups)
+                        + " whose hosts were named. Such a group moves only with setHosts"));
         addHostProblems(catalog, zones, problems);
         return new PlacementSurvey(problems, isRepairable);
+    }
+
+    private static String failedHosts(List<GroupEntry> groups) {
+        List<Integer> hosts = groups.stream()
+                .filter(group -> group.failure().exists())
+                .map(group -> group.failure().host())
+                .distinct()
+                .sorted()
+                .toList();
+        return hosts.isEmpty()
+                ? ""
+                : "; new replicas have stopped on hosts " + hosts + ", which get no others until they restart";
     }
 
     private static void addHostProblems(Catalog catalog, Zones zones, Map<String, String> problems) {

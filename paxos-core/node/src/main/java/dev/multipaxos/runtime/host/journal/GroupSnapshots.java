@@ -26,6 +26,8 @@ public final class GroupSnapshots implements HostedSnapshots {
     private volatile @Nullable StateRecord small; // This and the following fields are changed under this object's lock.
     private long smallBudgetBytes;
     private volatile long fileBytes; // The size of the newest snapshot file, or 0 if there is none.
+    private volatile boolean
+            keepsFallbacks; // Every snapshot is then a file, whose name records whether it is verified.
     private boolean isGone;
     private boolean hasDiscarded; // owned by the transfer thread
 
@@ -41,6 +43,11 @@ public final class GroupSnapshots implements HostedSnapshots {
     /** {@return the size of the newest snapshot if that is a file, else 0} */
     public long fileBytes() {
         return fileBytes;
+    }
+
+    /** {@return how long the group's log must be for a snapshot to cost less than copying it in every compaction} */
+    long worthwhileLogBytes() {
+        return keepsFallbacks ? GroupStorage.READ_BYTES : Math.min(GroupStorage.READ_BYTES, fileBytes / 64);
     }
 
     /** Keeps a small snapshot that was read at startup, even if it exceeds the memory budget. */
@@ -80,6 +87,10 @@ public final class GroupSnapshots implements HostedSnapshots {
         fileBytes = id.bytes();
         forgetSmall(id.slot());
         return !isGone;
+    }
+
+    private synchronized boolean isGone() {
+        return isGone;
     }
 
     private void forgetSmall(long upTo) {
@@ -134,17 +145,52 @@ public final class GroupSnapshots implements HostedSnapshots {
     }
 
     @Override
+    public void keepFallbacks() {
+        keepsFallbacks = true;
+    }
+
+    @Override
     public Writer create(int group, long slot) {
         return new Spilling(group, slot, true);
     }
 
     /**
-     * Used only for a snapshot received from another member. Such a snapshot is about to be restored anyway, so it gets
-     * no test restore first.
+     * Without fallbacks, this is used only for a snapshot received from another member. Such a snapshot is about to be
+     * restored anyway, so it gets no test restore first.
      */
     @Override
     public Writer createOnTrial(int group, long slot) {
         return new Spilling(group, slot, false);
+    }
+
+    @Override
+    public @Nullable Id onTrial(int group) throws StorageException {
+        Id file = keepsFallbacks ? files().onTrial(part.number()) : null;
+        return file == null ? null : in(group, file);
+    }
+
+    @Override
+    public void settle(Id id) throws StorageException {
+        StateRecord state = small;
+        if (keepsFallbacks && (state == null || !idOf(id.group(), state).equals(id))) {
+            files().settle(in(part.number(), id));
+            filed(id);
+        }
+    }
+
+    @Override
+    public boolean dismiss(Id id, boolean failed) throws StorageException {
+        return keepsFallbacks && files().dismiss(in(part.number(), id), failed);
+    }
+
+    @Override
+    public boolean hasDismissed(int group) {
+        return keepsFallbacks && files().hasDismissed(part.number());
+    }
+
+    @Override
+    public boolean hasFailed(int group) {
+        return keepsFallbacks && files().hasFailed(part.number());
     }
 
     @Override
@@ -247,7 +293,9 @@ public final class GroupSnapshots implements HostedSnapshots {
 
         private Writer file() throws StorageException {
             if (file == null) {
-                file = files().createOnTrial(part.number(), slot);
+                file = keepsFallbacks && isOwn
+                        ? files().create(part.number(), slot)
+                        : files().createOnTrial(part.number(), slot);
                 file.write(buffer.toByteArray(), 0, buffer.size());
             }
             return file;
@@ -260,7 +308,13 @@ public final class GroupSnapshots implements HostedSnapshots {
 
         @Override
         public Id commit() throws StorageException {
-            if (file == null && fileBytes == 0 && journal.hasSpaceFor(buffer.size())) {
+            if (keepsFallbacks) {
+                Id id = file().commit();
+                if (isOwn ? !filed(id) : isGone()) {
+                    delete();
+                }
+                return in(group, id);
+            } else if (file == null && fileBytes == 0 && journal.hasSpaceFor(buffer.size())) {
                 StateRecord state = new StateRecord(slot, Bytes.wrap(buffer.toByteArray()));
                 Id id = idOf(group, state);
                 verify(new SmallReader(id, state.content()));

@@ -379,7 +379,7 @@ public final class GroupStorage implements DurableStorage {
      * compaction}
      */
     synchronized boolean wantsSnapshot() {
-        return top > obsoleteUpTo && (isDamaged || bytesSinceTrim >= Math.min(READ_BYTES, snapshots.fileBytes() / 64));
+        return top > obsoleteUpTo && (isDamaged || bytesSinceTrim >= snapshots.worthwhileLogBytes());
     }
 
     /** {@return the size of the snapshot that a compaction would fetch from another host, judged by the last one} */

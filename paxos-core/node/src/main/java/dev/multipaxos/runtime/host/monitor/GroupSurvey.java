@@ -27,6 +27,7 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.function.BinaryOperator;
 import java.util.function.Supplier;
@@ -148,16 +149,11 @@ public final class GroupSurvey {
             return;
         }
         for (GroupEntry entry : all) {
-            List<Integer> holders = entry.ending() ? List.of() : holders(entry);
+            List<Integer> holders = entry.ending() ? List.of() : entry.holders();
             if (!holders.isEmpty() && unreachable(holders) == holders.size()) {
                 flag(Reason.GROUPS_UNREACHABLE, new Ranked(0, entry.name(), () -> "its data is on hosts " + holders));
             }
         }
-    }
-
-    /** {@return the hosts that are known to have a group's data} The destination of a move may not have it yet. */
-    private static List<Integer> holders(GroupEntry entry) {
-        return entry.isMoving() ? entry.change().formerHosts() : entry.hosts();
     }
 
     private void checkOpening(GroupSample group) {
@@ -203,12 +199,18 @@ public final class GroupSurvey {
 
     private void checkReplicas(GroupSample group) {
         GroupStatus status = group.status();
-        int missing = Math.max(unreachable(status.hosts()), status.moving() ? unreachable(holders(group.entry())) : 0);
+        int missing = Math.max(
+                unreachable(status.hosts()),
+                status.moving() ? unreachable(group.entry().holders()) : 0);
         flag(missing > 0, Reason.GROUPS_UNDER_REPLICATED, missing, group);
         List<Integer> hosts = status.hosts();
         if (status.moving()) {
             long limit = unreachable(group.entry().arriving()) == 0 ? MOVE_SECONDS : MOVE_TO_UNREACHABLE_SECONDS;
-            flag(group.moveSeconds() >= limit, Reason.MOVES_STUCK, group.moveSeconds(), group);
+            flag(
+                    group.moveSeconds() >= limit || group.entry().awaitsFailedReplica(),
+                    Reason.MOVES_STUCK,
+                    group.moveSeconds(),
+                    group);
             hosts = group.entry().placements().stream()
                     .map(GroupEntry.Placement::host)
                     .distinct()
@@ -258,7 +260,7 @@ public final class GroupSurvey {
     /**
      * {@return the status of the host}
      *
-     * @param applyThreads the number of threads that run the state machines
+     * @param applyThreads how many threads the state machines can get
      * @param backlogBytes the size of the commands that wait for the state machines
      */
     public HostStatus status(int applyThreads, long backlogBytes, List<String> placementProblems) {
@@ -310,16 +312,17 @@ public final class GroupSurvey {
 
     private static String describe(Reason reason, GroupSample group, long amount) {
         GroupStatus status = group.status();
-        Throwable failure = status.failure();
+        GroupEntry entry = group.entry();
+        if (reason == Reason.GROUPS_STOPPED) {
+            return describe(Objects.requireNonNull(status.failure()));
+        } else if (reason == Reason.MOVES_STUCK && entry.awaitsFailedReplica()) {
+            return entry.failure().describe();
+        }
         String text = switch (reason) {
-            case GROUPS_STOPPED ->
-                PeerText.oneLine(String.valueOf(
-                        failure instanceof StoreFailedException || failure instanceof ApplicationFailure
-                                ? failure.getMessage()
-                                : failure));
             case GROUPS_LEADERLESS ->
                 group.commitObstacle().isEmpty()
-                        ? "no leader for " + amount + " s, hosts " + holders(group.entry())
+                        ? "no leader for " + amount + " s, hosts "
+                                + group.entry().holders()
                         : group.commitObstacle();
             case REPLICAS_DIFFER -> group.disagreement().text();
             case GROUPS_HANGING ->
@@ -332,16 +335,33 @@ public final class GroupSurvey {
             case GROUPS_LAGGING -> amount + " slots and " + group.lagSeconds() + " s behind";
             case GROUPS_UNDER_REPLICATED ->
                 Math.max(0, status.hosts().size() - amount) + " of "
-                        + status.hosts().size() + " replicas are reachable";
+                        + status.hosts().size() + " replicas are reachable"
+                        + (entry.isPlaced()
+                                ? "; it is placed on hosts " + status.hosts()
+                                        + ", so replace a lost host at its address, or call setHosts"
+                                : "");
             case MOVES_STUCK -> "moving to hosts " + status.hosts() + " for " + amount + " s";
             default -> "";
         };
+        return shortened(text, EXAMPLE_CHARS_MAX);
+    }
+
+    /** {@return why a replica has stopped, in one line of limited length} */
+    public static String describe(Throwable failure) {
+        String text = PeerText.oneLine(String.valueOf(
+                failure instanceof StoreFailedException || failure instanceof ApplicationFailure
+                        ? failure.getMessage()
+                        : failure));
         int most = failure instanceof StoreFailedException
                         || failure instanceof ApplicationFailure
                         || failure instanceof StorageException
                         || failure instanceof PaxosException.StorageRefused
                 ? FAILURE_CHARS_MAX
                 : EXAMPLE_CHARS_MAX;
+        return shortened(text, most);
+    }
+
+    private static String shortened(String text, int most) {
         return text.length() > most ? text.substring(0, most) + "…" : text;
     }
 }

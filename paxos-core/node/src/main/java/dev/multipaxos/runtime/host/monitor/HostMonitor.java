@@ -57,7 +57,7 @@ public final class HostMonitor {
         /** {@return whether a group has lost data that no snapshot has replaced yet} */
         boolean hasDamagedGroup();
 
-        /** {@return the number of threads that run the state machines} */
+        /** {@return how many threads the state machines can get} */
         int applyThreads();
 
         /** {@return the list of all groups} */

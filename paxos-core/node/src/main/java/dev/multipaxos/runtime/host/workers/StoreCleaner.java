@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.slf4j.event.Level;
 
-/** Deletes the stores of groups that have left the host, for the types that have a {@link StoreFactory}. */
+/** Deletes the stores of groups that have left the host, for the types that have a {@link StoreFactory} or save directories. */
 public final class StoreCleaner implements PooledGroup {
     private static final OneLineLog LOG = NodeLog.of(StoreCleaner.class);
 
@@ -51,6 +51,22 @@ public final class StoreCleaner implements PooledGroup {
     public void delete(int store) {
         factories.forEach(
                 factory -> pool.task(this, () -> factory.delete(store)).scheduleNow());
+    }
+
+    /** Deletes closed directories in the background, and then runs an action, even after a failure. */
+    public void delete(WorkerPool.Work deletion, Runnable then) {
+        pool.task(this, () -> {
+                    try {
+                        deletion.run();
+                    } catch (IOException | RuntimeException e) {
+                        LOG.warn(
+                                "the directories of a group that has left could not be deleted; delete them yourself",
+                                e);
+                    } finally {
+                        then.run();
+                    }
+                })
+                .scheduleNow();
     }
 
     @Override

@@ -78,6 +78,7 @@ public final class WorkerPool implements Job {
     private final List<Task> scheduled = new ArrayList<>(); // owned by the loop
     private final ArrayDeque<Task> queue = new ArrayDeque<>(); // guarded by this
     private boolean finished; // guarded by this
+    private volatile @Nullable PoolThreads threads; // Null if the number of threads is fixed.
 
     public WorkerPool(String name, boolean runsApplicationCode) {
         this(name, runsApplicationCode, thread -> true);
@@ -110,6 +111,25 @@ public final class WorkerPool implements Job {
     private synchronized void add(Task task) {
         queue.add(task);
         notify(); // Any thread can run any task.
+    }
+
+    /** Lets the number of threads follow the number of tasks that wait. Must be called before the threads start. */
+    void growBy(PoolThreads supply) {
+        threads = supply;
+    }
+
+    /** {@return how many threads the pool can get; {@code fixed} if it cannot grow} */
+    int threadsMax(int fixed) {
+        PoolThreads supply = threads;
+        return supply == null ? fixed : supply.limit();
+    }
+
+    /** Adds or ends threads. Only the loop may call this. */
+    synchronized void onTick(long nowNanos) {
+        PoolThreads supply = threads;
+        if (supply != null && !finished && supply.onTick(queue.size(), nowNanos)) {
+            notifyAll();
+        }
     }
 
     /** Stops the threads after their current tasks. */
@@ -157,7 +177,18 @@ public final class WorkerPool implements Job {
     }
 
     private synchronized @Nullable Task take() {
-        while (queue.isEmpty() && !finished) {
+        PoolThreads supply = threads;
+        while (!finished) {
+            if (supply != null) {
+                if (supply.dismisses()) {
+                    notify(); // This thread may have been woken for a task.
+                    return null;
+                }
+                supply.setHasTask(!queue.isEmpty());
+            }
+            if (!queue.isEmpty()) {
+                return queue.remove();
+            }
             try {
                 wait();
             } catch (InterruptedException e) {
@@ -165,7 +196,7 @@ public final class WorkerPool implements Job {
                 // interrupted it.
             }
         }
-        return finished ? null : queue.remove();
+        return null;
     }
 
     @Override

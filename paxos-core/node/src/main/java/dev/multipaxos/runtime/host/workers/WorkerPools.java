@@ -33,7 +33,10 @@ public record WorkerPools(
         WorkerPool largeSnapshots,
         QueryThreads queries) {
 
-    public static final int APPLY_THREADS =
+    private static final int APPLY_THREADS_MAX = 1_024;
+
+    /** The number of threads for the state machines that do not wait. */
+    private static final int APPLY_THREADS =
             Math.max(2, Math.min(16, Runtime.getRuntime().availableProcessors()));
 
     /**
@@ -84,9 +87,26 @@ public record WorkerPools(
         }
     }
 
-    /** {@return the threads, not started} */
-    public List<Thread> threads(int host, Consumer<Throwable> failed) {
+    /** Gives the state machines further threads if some wait. Only the loop may call this. */
+    public void onTick(long nowNanos) {
+        apply.onTick(nowNanos);
+    }
 
+    /** {@return how many state machines can wait before no thread is left for the others} */
+    public int applyThreadsMax() {
+        return apply.threadsMax(APPLY_THREADS);
+    }
+
+    /**
+     * {@return the first threads, not started}
+     *
+     * @param startLater starts a thread that is added later
+     */
+    public List<Thread> threads(int host, Consumer<Throwable> failed, Consumer<Thread> startLater) {
+        apply.growBy(new PoolThreads(
+                APPLY_THREADS,
+                APPLY_THREADS_MAX,
+                number -> startLater.accept(new NodeThread("paxos-" + host + "-apply-" + number, apply, failed))));
         List<Thread> threads = new ArrayList<>();
         for (WorkerPool workerPool : all()) {
             int count = workerPool.equals(apply) ? APPLY_THREADS : workerPool.equals(check) ? 2 : 1;

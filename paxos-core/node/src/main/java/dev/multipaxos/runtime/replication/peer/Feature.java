@@ -26,6 +26,8 @@ public record Feature(FeatureLevels levels, Awaits awaits, boolean trustsOffline
 
     public static final Feature ORDER = new Feature(FeatureLevels.ORDER, Awaits.FOR_EVENTS, true);
 
+    public static final Feature PLACEMENT = new Feature(FeatureLevels.PLACEMENT, Awaits.NEVER, false);
+
     /** {@return the feature of the hosts' catalog that requires this level of all hosts, for a group type} */
     public static Feature ofHosts(int level) {
         FeatureLevels levels = FeatureLevels.HOSTS.raisedTo(new FeatureLevels(level, 0, 0, 0));

@@ -78,7 +78,7 @@ public final class FeatureLevelUpgrade implements Deadlines.Task {
         this.connected = connected;
         deadlines.whileActive(this);
         if (identity.group() == BootstrapConfig.CATALOG) {
-            features = List.of(Feature.ofHosts(0));
+            features = List.of(Feature.PLACEMENT, Feature.ofHosts(0));
         }
     }
 

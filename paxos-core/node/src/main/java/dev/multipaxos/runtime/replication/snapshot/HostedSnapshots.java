@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.replication.snapshot;
 
 import dev.multipaxos.Retention;
-import dev.multipaxos.runtime.state.checkpoint.CheckpointStore;
+import dev.multipaxos.runtime.state.checkpoint.DirectoryStore;
 import dev.multipaxos.spi.SnapshotStore;
 
 /**
@@ -15,6 +15,12 @@ public interface HostedSnapshots extends SnapshotStore {
 
     /** Runs an action, on any thread, once all previously committed snapshots are durable. */
     void whenDurable(Runnable then);
+
+    /**
+     * Declares that the group saves directories. The host cannot try such a save on a second state machine, so the store
+     * keeps unverified snapshots and their fallback, like that of a node. Must be called before any other method.
+     */
+    void keepFallbacks();
 
     /** {@return the rate limiter shared by the snapshot transfers of all groups on the host} */
     Throttle throttle();
@@ -39,6 +45,6 @@ public interface HostedSnapshots extends SnapshotStore {
 
     /** {@return whether a store belongs to a hosted group} */
     static boolean isHosted(SnapshotStore store) {
-        return (store instanceof CheckpointStore checkpoints ? checkpoints.files() : store) instanceof HostedSnapshots;
+        return (store instanceof DirectoryStore directories ? directories.files() : store) instanceof HostedSnapshots;
     }
 }

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.replication.snapshot;
 
+import dev.multipaxos.Snapshot;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.runtime.base.loop.Job;
 import dev.multipaxos.runtime.base.loop.LoopEvent;
@@ -8,7 +9,9 @@ import dev.multipaxos.runtime.base.loop.NodeLog;
 import dev.multipaxos.runtime.base.loop.TimeSource;
 import dev.multipaxos.runtime.base.monitoring.Meters;
 import dev.multipaxos.runtime.state.checkpoint.CapturedCheckpoint;
+import dev.multipaxos.runtime.state.checkpoint.CapturedSave;
 import dev.multipaxos.runtime.state.checkpoint.CheckpointStore;
+import dev.multipaxos.runtime.state.checkpoint.SaveStore;
 import dev.multipaxos.runtime.state.execution.CapturedState;
 import dev.multipaxos.runtime.state.execution.SnapshotOutput;
 import dev.multipaxos.runtime.state.execution.SnapshotRestorer;
@@ -266,7 +269,14 @@ public final class SnapshotJob implements Job {
                 return;
             } else if (store instanceof CheckpointStore checkpoints
                     && state.application() instanceof CapturedCheckpoint checkpoint) {
-                publish(state, checkpoints, checkpoint);
+                publish(
+                        state,
+                        false,
+                        head -> checkpoints.publish(
+                                bootstrapConfig.group(), state.slot(), checkpoint, head, this::countProgress));
+            } else if (store instanceof SaveStore saves && state.application() instanceof CapturedSave save) {
+                boolean isTried = unverified;
+                publish(state, isTried, head -> saves.publish(state.slot(), save, head, isTried, this::countProgress));
             } else {
                 write(state, time.nanoTime());
             }
@@ -321,24 +331,23 @@ public final class SnapshotJob implements Job {
         }
     }
 
-    private void publish(CapturedState state, CheckpointStore checkpoints, CapturedCheckpoint checkpoint)
-            throws IOException {
+    /** Turns a directory into a snapshot, given the part that precedes the application's data. */
+    private interface Publisher {
+        SnapshotStore.Id publish(Snapshot libraryState) throws IOException;
+    }
+
+    private void publish(CapturedState state, boolean isTried, Publisher directory) throws IOException {
         Meters.TimerSample measured = meters.snapshot();
         long startNanos = time.nanoTime();
         long now = time.currentTimeMillis();
         SnapshotStore.Id id;
         try {
-            id = checkpoints.publish(
-                    bootstrapConfig.group(),
-                    state.slot(),
-                    checkpoint,
-                    out -> state.writeLibraryState(out, bootstrapConfig, now),
-                    this::countProgress);
+            id = directory.publish(out -> state.writeLibraryState(out, bootstrapConfig, now));
         } catch (RuntimeException e) {
             failed(state, e);
             return;
         }
-        taken(state, new Taken(id, now, false), measured, startNanos);
+        taken(state, new Taken(id, now, isTried), measured, startNanos);
     }
 
     /** Counts one step of a snapshot, and returns whether the snapshot is abandoned. */

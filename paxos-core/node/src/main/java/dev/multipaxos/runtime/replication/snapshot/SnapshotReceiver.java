@@ -2,7 +2,7 @@ package dev.multipaxos.runtime.replication.snapshot;
 
 import dev.multipaxos.SnapshotTransfer;
 import dev.multipaxos.runtime.base.loop.NodeLog;
-import dev.multipaxos.runtime.state.checkpoint.CheckpointStore;
+import dev.multipaxos.runtime.state.checkpoint.DirectoryStore;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.util.Backoff;
@@ -203,8 +203,8 @@ final class SnapshotReceiver {
         SnapshotStore.Writer writer;
         try {
             // The snapshot is unverified until it has been restored.
-            writer = store instanceof CheckpointStore checkpoints
-                    ? checkpoints.receive(id)
+            writer = store instanceof DirectoryStore directories
+                    ? directories.receive(id)
                     : store.createOnTrial(group, id.slot());
         } catch (StorageException e) {
             retreat(id.slot(), e, nowNanos);

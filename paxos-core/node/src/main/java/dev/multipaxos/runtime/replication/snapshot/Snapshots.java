@@ -118,8 +118,13 @@ public final class Snapshots implements Deadlines.Task {
         this.distrustsRestore = isPartial || job.hasDismissed();
         boolean verified = found.slot() > 0 && !distrustsRestore;
         job.follow(journal::durablyChosenUpTo);
-        this.snapshotVerification =
-                new SnapshotVerification(self, retention, mayFallBack, verified, job.hasFailed(), startPosition);
+        this.snapshotVerification = new SnapshotVerification(
+                self,
+                apply.savesDirectories() ? trim.retention() : retention,
+                mayFallBack,
+                verified,
+                job.hasFailed(),
+                startPosition);
         this.requests = new SnapshotRequests(this, apply, trim, snapshotVerification);
     }
 
@@ -606,9 +611,19 @@ public final class Snapshots implements Deadlines.Task {
             awaitsMemberSnapshot |= awaitedSlot > view.slot();
             overdue.expect(awaitedSlot, journal.position());
             checkTrim();
-        } else if (!taking && !repair.isRebuilding()) {
+        } else if (!taking && !repair.isRebuilding() && mayFreeJournal()) {
             begin();
         }
+    }
+
+    /** Beside an unverified save, another one would free nothing. Promotes that save if its time has come. */
+    private boolean mayFreeJournal() {
+        if (!apply.savesDirectories()) {
+            return true;
+        }
+        snapshotVerification.endIfLong(journal.position());
+        settle();
+        return !taking && !snapshotVerification.isUnverified(view.slot());
     }
 
     /** Works like {@link #onDue()} for a host's catalog, whose votes up to a slot hold the segments of all groups. */

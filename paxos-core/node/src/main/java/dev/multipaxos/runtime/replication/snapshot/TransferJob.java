@@ -12,7 +12,7 @@ import dev.multipaxos.runtime.base.loop.TimeSource;
 import dev.multipaxos.runtime.replication.journal.JournalWriter;
 import dev.multipaxos.runtime.replication.journal.LogReader;
 import dev.multipaxos.runtime.replication.peer.NodeIdentity;
-import dev.multipaxos.runtime.state.checkpoint.CheckpointStore;
+import dev.multipaxos.runtime.state.checkpoint.DirectoryStore;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.spi.Transport;
@@ -122,7 +122,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
     private final Mailbox<? extends SnapshotEvents> mailbox;
     private final TimeSource time;
     private final SnapshotStore store;
-    private final @Nullable CheckpointStore checkpoints;
+    private final @Nullable DirectoryStore checkpoints;
     private final LongSupplier covered;
     private final Throttle throttle;
     private final SnapshotSender sender;
@@ -164,7 +164,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
         long rate = settings.retention().transferBytesPerSecond();
         long now = time.nanoTime();
         this.store = store;
-        this.checkpoints = store instanceof CheckpointStore own ? own : null;
+        this.checkpoints = store instanceof DirectoryStore own ? own : null;
         this.covered = covered;
         TransferContext host = new Host();
         HostedSnapshots hosted = settings.storage().snapshots() instanceof HostedSnapshots shared ? shared : null;

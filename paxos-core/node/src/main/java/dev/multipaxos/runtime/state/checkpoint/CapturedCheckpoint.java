@@ -7,10 +7,8 @@ import dev.multipaxos.util.Directories;
 import dev.multipaxos.util.OwnerOnly;
 import dev.multipaxos.wire.stored.CheckpointManifest;
 import dev.multipaxos.wire.stored.CheckpointManifest.Item;
-import java.io.BufferedOutputStream;
 import java.io.File;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -63,12 +61,7 @@ public final class CapturedCheckpoint implements Snapshot, AutoCloseable {
     private CheckpointManifest scan(List<Integer> checksums, BooleanSupplier isAbandoned) throws IOException {
         List<Item> items = new ArrayList<>();
         for (Path file : Directories.files(layout.files())) {
-            ContentDigest digest = new ContentDigest();
-            do {
-                if (isAbandoned.getAsBoolean()) {
-                    throw new IOException("the node is stopping");
-                }
-            } while (digest.continueWith(file));
+            ContentDigest digest = ContentDigest.of(file, isAbandoned);
             String name = layout.files().relativize(file).toString().replace(File.separatorChar, '/');
             items.add(new Item(name, digest.bytes(), digest.finish()));
             checksums.add(digest.crc());
@@ -90,10 +83,7 @@ public final class CapturedCheckpoint implements Snapshot, AutoCloseable {
             throws IOException {
         List<Integer> checksums = new ArrayList<>();
         CheckpointManifest manifest = scan(checksums, isAbandoned);
-        try (OutputStream out = new BufferedOutputStream(OwnerOnly.overwrite(OwnerOnly.createFile(layout.head())))) {
-            libraryState.writeTo(out);
-            manifest.writeTo(out);
-        }
+        layout.writeHead(libraryState, manifest);
         DirectorySnapshot snapshot = new DirectorySnapshot(group, slot, layout, manifest, checksums);
         isPublished = true;
         return snapshot;
@@ -101,14 +91,7 @@ public final class CapturedCheckpoint implements Snapshot, AutoCloseable {
 
     @Override
     public void writeTo(OutputStream out) throws IOException {
-        CheckpointManifest manifest = scan(new ArrayList<>(), () -> false);
-        manifest.writeTo(out);
-        for (Item file : manifest.files()) {
-            try (InputStream in = Files.newInputStream(layout.file(file))) {
-                in.transferTo(out);
-            }
-        }
-        out.write(CheckpointManifest.TRAILER.toArray());
+        layout.writeTo(out, scan(new ArrayList<>(), () -> false));
     }
 
     @Override

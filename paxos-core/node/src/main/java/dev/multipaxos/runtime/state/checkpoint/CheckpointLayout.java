@@ -1,16 +1,21 @@
 package dev.multipaxos.runtime.state.checkpoint;
 
+import dev.multipaxos.Snapshot;
 import dev.multipaxos.runtime.base.loop.NodeLog;
 import dev.multipaxos.util.Directories;
 import dev.multipaxos.util.OneLineLog;
 import dev.multipaxos.util.OwnerOnly;
+import dev.multipaxos.wire.stored.CheckpointManifest;
 import dev.multipaxos.wire.stored.CheckpointManifest.Item;
+import java.io.BufferedOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.Objects;
 
-/** The paths of one outgoing or incoming checkpoint. */
+/** The paths of one checkpoint or save. */
 record CheckpointLayout(Path root) {
     private static final OneLineLog LOG = NodeLog.of(CheckpointLayout.class);
 
@@ -43,6 +48,29 @@ record CheckpointLayout(Path root) {
      */
     Path partial(Item item) {
         return root.resolve("partial-" + HexFormat.of().formatHex(item.sha256().toArray()));
+    }
+
+    void createDirectories(CheckpointManifest manifest) throws IOException {
+        for (String directory : manifest.directories()) {
+            OwnerOnly.createDirectories(files().resolve(directory));
+        }
+    }
+
+    /** Writes the file {@link #head}. {@code libraryState} writes the part that precedes the application's data. */
+    void writeHead(Snapshot libraryState, CheckpointManifest manifest) throws IOException {
+        try (OutputStream out = new BufferedOutputStream(OwnerOnly.overwrite(OwnerOnly.createFile(head())))) {
+            libraryState.writeTo(out);
+            manifest.writeTo(out);
+        }
+    }
+
+    /** Writes the application's part of the snapshot as a stream. */
+    void writeTo(OutputStream out, CheckpointManifest manifest) throws IOException {
+        manifest.writeTo(out);
+        for (Item file : manifest.files()) {
+            Files.copy(file(file), out);
+        }
+        out.write(CheckpointManifest.TRAILER.toArray());
     }
 
     void delete() {

@@ -8,7 +8,6 @@ import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,12 +24,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. Files are deleted on the transfer thread, and never while this object's lock is held, because the
  * event loop also takes that lock.
  */
-public final class CheckpointStore implements SnapshotStore {
+public final class CheckpointStore implements DirectoryStore {
     /** How long a checkpoint without readers is kept after it was created or last offered to a member. */
     static final long UNUSED_NANOS = 30_000_000_000L;
-
-    /** How long the files of an interrupted transfer are kept. This is longer than the receiver's longest backoff. */
-    static final long INTERRUPTED_NANOS = 600_000_000_000L;
 
     private static final class Outgoing {
         private final DirectorySnapshot snapshot;
@@ -50,14 +46,12 @@ public final class CheckpointStore implements SnapshotStore {
     private final CheckpointStateMachine<?, ?> machine;
     private final SnapshotStore files;
     private final TimeSource time;
-    private final CheckpointLayout incoming;
+    private final IncomingDirectory incoming;
     private volatile Runnable wake = () -> {};
 
     // The following fields are guarded by this.
     private final List<Outgoing> outgoing = new ArrayList<>();
     private @Nullable DirectorySnapshot received; // complete, and waiting for the apply thread
-    private long incomingSlot;
-    private long incomingExpiresNanos = Long.MAX_VALUE; // MAX_VALUE if the files are in use or do not exist
     private boolean isClosed;
 
     /** Creates the store after the state machine was opened, and deletes the checkpoints of an earlier run. */
@@ -66,7 +60,7 @@ public final class CheckpointStore implements SnapshotStore {
         this.files = files;
         this.time = time;
         Path directory = machine.checkpointDirectory();
-        this.incoming = new CheckpointLayout(directory.resolve("incoming"));
+        this.incoming = new IncomingDirectory(directory, time);
         try {
             for (Path entry : Directories.list(directory)) {
                 String name = String.valueOf(entry.getFileName());
@@ -77,18 +71,14 @@ public final class CheckpointStore implements SnapshotStore {
         } catch (IOException e) {
             throw new UncheckedIOException("the checkpoint directory " + directory + " cannot be listed: " + e, e);
         }
-        if (Files.exists(incoming.root())) {
-            incomingSlot = SnapshotHead.slotOf(incoming.head());
-            incomingExpiresNanos = time.nanoTime() + INTERRUPTED_NANOS;
-        }
     }
 
-    /** {@return the snapshot store of the node's storage} */
+    @Override
     public SnapshotStore files() {
         return files;
     }
 
-    /** Sets the action that makes the transfer thread call {@link #step}. Also runs that action once. */
+    @Override
     public void wakeBy(Runnable action) {
         wake = action;
         action.run();
@@ -137,6 +127,7 @@ public final class CheckpointStore implements SnapshotStore {
     }
 
     /** {@return the first slot after the newest checkpoint; {@link Long#MAX_VALUE} if there is no checkpoint} */
+    @Override
     public long neededSlot() {
         Outgoing newest = newest();
         return newest == null ? Long.MAX_VALUE : newest.snapshot.id().slot() + 1;
@@ -178,61 +169,63 @@ public final class CheckpointStore implements SnapshotStore {
 
     // ---- incoming checkpoints
 
-    /** Starts or resumes a transfer. */
-    public synchronized IncomingCheckpoint receive(Id id) {
-        incomingSlot = id.slot();
-        incomingExpiresNanos = Long.MAX_VALUE;
-        return new IncomingCheckpoint(id, machine, incoming, this::onTransferEnd);
+    @Override
+    public IncomingCheckpoint receive(Id id) {
+        incoming.begin(id.slot());
+        return new IncomingCheckpoint(id, machine::immutableFiles, incoming.layout(), this::setReceived, () -> {
+            setReceived(null);
+            incoming.interrupt();
+        });
     }
 
-    private synchronized void onTransferEnd(@Nullable DirectorySnapshot complete) {
+    private synchronized void setReceived(@Nullable DirectorySnapshot complete) {
         received = complete;
-        incomingExpiresNanos = complete != null ? Long.MAX_VALUE : time.nanoTime() + INTERRUPTED_NANOS;
     }
 
-    /** {@return the verified files of a received checkpoint; null for any other snapshot} */
-    public synchronized @Nullable Path receivedFiles(Id id) {
-        return received != null && received.id().equals(id) ? incoming.files() : null;
+    @Override
+    public @Nullable Path filesOf(Id id) {
+        return isReceived(id) ? incoming.layout().files() : null;
     }
 
-    /** Records that the apply thread has installed or rejected the snapshot of a slot. */
+    @Override
+    public synchronized boolean isReceived(Id id) {
+        return received != null && received.id().equals(id);
+    }
+
+    @Override
     public synchronized void onInstallEnd(long slot) {
         if (received != null && received.id().slot() == slot) {
             received = null;
-            incomingExpiresNanos = time.nanoTime();
+            incoming.expire();
         }
     }
 
     // ---- deletion
 
-    /** {@return when {@link #step} is next due; {@link Long#MAX_VALUE} if never} */
+    @Override
     public synchronized long dueNanos() {
-        long due = incomingExpiresNanos;
+        long due = incoming.dueNanos();
         for (Outgoing one : outgoing) {
             due = one.readers == 0 ? Math.min(due, one.expiresNanos) : due;
         }
         return due;
     }
 
-    /** Deletes the directories that are no longer needed. */
+    @Override
     public void step(long executedSlot) {
-        takeUnneeded(executedSlot, time.nanoTime()).forEach(CheckpointLayout::delete);
+        takeUnneeded(time.nanoTime()).forEach(CheckpointLayout::delete);
+        incoming.step(executedSlot);
     }
 
-    private synchronized List<CheckpointLayout> takeUnneeded(long executedSlot, long nowNanos) {
+    private synchronized List<CheckpointLayout> takeUnneeded(long nowNanos) {
         List<CheckpointLayout> unneeded = new ArrayList<>();
         outgoing.removeIf(one -> one.readers == 0
                 && (isClosed || !one.isOffered() || one.expiresNanos <= nowNanos)
                 && unneeded.add(one.snapshot.layout()));
-        if (incomingExpiresNanos != Long.MAX_VALUE
-                && (incomingExpiresNanos <= nowNanos || executedSlot >= incomingSlot)) {
-            incomingExpiresNanos = Long.MAX_VALUE;
-            unneeded.add(incoming);
-        }
         return unneeded;
     }
 
-    /** Deletes the outgoing checkpoints, after their readers were closed. */
+    @Override
     public void close() {
         synchronized (this) {
             isClosed = true;

@@ -14,7 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Installs a checkpoint that exists only as a stream, such as the snapshot of a restored backup. */
+/** Unpacks a checkpoint or a save that exists only as a stream, such as the snapshot of a restored backup. */
 public final class CheckpointUnpacker {
     static final String DIRECTORY = "unpacked";
 
@@ -26,28 +26,34 @@ public final class CheckpointUnpacker {
             throws IOException {
         CheckpointLayout layout =
                 new CheckpointLayout(machine.checkpointDirectory().resolve(DIRECTORY));
-        CheckpointManifest manifest = CheckpointManifest.read(in);
         Directories.delete(layout.root());
         try {
-            long usable = Files.getFileStore(OwnerOnly.createDirectories(layout.files()))
-                    .getUsableSpace();
-            if (usable < manifest.contentBytes()) {
-                throw new StoreFailedException(
-                        "the disk of " + layout.root() + " is too full for the snapshot of slot " + slot + ": it needs "
-                                + manifest.contentBytes() + " bytes, and " + usable
-                                + " are free. Free space or enlarge the volume, and restart this member",
-                        null);
-            }
-            for (CheckpointManifest.Item file : manifest.files()) {
-                unpack(in, file, layout.prepare(file));
-            }
-            if (!Bytes.wrap(in.readNBytes(CheckpointManifest.TRAILER.length())).equals(CheckpointManifest.TRAILER)) {
-                throw new IOException("the checkpoint does not end after its last file");
-            }
+            unpack(in, layout, "the snapshot of slot " + slot);
             Directories.syncTree(layout.files());
             machine.installCheckpoint(slot, entries, layout.files());
         } finally {
             layout.delete();
+        }
+    }
+
+    /** Writes and verifies the files, without making them durable. {@code what} names the stream in messages. */
+    static void unpack(InputStream in, CheckpointLayout layout, String what) throws IOException {
+        CheckpointManifest manifest = CheckpointManifest.read(in);
+        long usable =
+                Files.getFileStore(OwnerOnly.createDirectories(layout.files())).getUsableSpace();
+        if (usable < manifest.contentBytes()) {
+            throw new StoreFailedException(
+                    "the disk of " + layout.root() + " is too full for " + what + ": it needs "
+                            + manifest.contentBytes() + " bytes, and " + usable
+                            + " are free. Free space or enlarge the volume, and restart this member",
+                    null);
+        }
+        layout.createDirectories(manifest);
+        for (CheckpointManifest.Item file : manifest.files()) {
+            unpack(in, file, layout.prepare(file));
+        }
+        if (!Bytes.wrap(in.readNBytes(CheckpointManifest.TRAILER.length())).equals(CheckpointManifest.TRAILER)) {
+            throw new IOException("the checkpoint does not end after its last file");
         }
     }
 

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32C;
 
 /** Computes the SHA-256 that identifies a file, and the CRC-32C that is part of a snapshot's id. */
@@ -29,6 +30,17 @@ final class ContentDigest {
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every Java runtime has SHA-256", e);
         }
+    }
+
+    /** Digests a whole file, unless the member stops meanwhile. */
+    static ContentDigest of(Path file, BooleanSupplier isAbandoned) throws IOException {
+        ContentDigest digest = new ContentDigest();
+        do {
+            if (isAbandoned.getAsBoolean()) {
+                throw new IOException("the node is stopping");
+            }
+        } while (digest.continueWith(file));
+        return digest;
     }
 
     void update(byte[] source, int offset, int length) {

@@ -23,6 +23,8 @@ final class DirectorySnapshot {
 
     private final SnapshotStore.Id id;
     private final CheckpointLayout layout;
+    private final CheckpointManifest manifest;
+    private final List<Integer> checksums;
     private final NavigableMap<Long, Extent> extents = new TreeMap<>();
     private final long trailerStart;
     private volatile boolean isDamaged;
@@ -32,6 +34,8 @@ final class DirectorySnapshot {
             int group, long slot, CheckpointLayout layout, CheckpointManifest manifest, List<Integer> checksums)
             throws IOException {
         this.layout = layout;
+        this.manifest = manifest;
+        this.checksums = List.copyOf(checksums);
         long end = Files.size(layout.head());
         int crc = ContentDigest.crcOf(layout.head());
         extents.put(0L, new Extent(layout.head(), 0, end, crc));
@@ -56,6 +60,14 @@ final class DirectorySnapshot {
 
     CheckpointLayout layout() {
         return layout;
+    }
+
+    CheckpointManifest manifest() {
+        return manifest;
+    }
+
+    List<Integer> checksums() {
+        return checksums;
     }
 
     /** {@return whether a read has failed, or has found that a file changed after it was hashed} */
@@ -123,7 +135,7 @@ final class DirectorySnapshot {
                 crc.update(target, offset, length);
                 checkedUpTo += length;
                 if (checkedUpTo == end && (int) crc.getValue() != extent.crc()) {
-                    throw damaged(extent.file() + " has changed since the checkpoint was created", null);
+                    throw damaged(extent.file() + " has changed since it was hashed", null);
                 }
             }
             return length;

@@ -1,6 +1,5 @@
 package dev.multipaxos.runtime.state.checkpoint;
 
-import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.runtime.base.loop.InterruptFlag;
 import dev.multipaxos.runtime.base.loop.NodeLog;
@@ -24,7 +23,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,10 +34,21 @@ import org.jspecify.annotations.Nullable;
 public final class IncomingCheckpoint implements SnapshotStore.Writer {
     private static final OneLineLog LOG = NodeLog.of(IncomingCheckpoint.class);
 
+    /** Lists the local files that never change, and so may be reused. */
+    interface ImmutableFiles {
+        List<Path> list() throws IOException;
+    }
+
+    /** Takes over the snapshot when its files are durable. */
+    interface Receiver {
+        void accept(DirectorySnapshot complete) throws IOException;
+    }
+
     private final SnapshotStore.Id id;
-    private final CheckpointStateMachine<?, ?> machine;
+    private final ImmutableFiles immutableFiles;
     private final CheckpointLayout layout;
-    private final Consumer<@Nullable DirectorySnapshot> onEnd;
+    private final Receiver onCommit;
+    private final Runnable onAbandon;
     private final List<Integer> checksums = new ArrayList<>(); // one for each complete file
     private LocalFiles local = new LocalFiles(List.of());
     private @Nullable CheckpointManifest manifest; // null while the head is arriving
@@ -49,16 +58,17 @@ public final class IncomingCheckpoint implements SnapshotStore.Writer {
     private long parsedBytes; // the size of the head at the last attempt to parse it
     private long fetchedBytes;
 
-    /** Creates the writer. {@code onEnd} receives the committed snapshot, or null if the transfer was abandoned. */
     IncomingCheckpoint(
             SnapshotStore.Id id,
-            CheckpointStateMachine<?, ?> machine,
+            ImmutableFiles immutableFiles,
             CheckpointLayout layout,
-            Consumer<@Nullable DirectorySnapshot> onEnd) {
+            Receiver onCommit,
+            Runnable onAbandon) {
         this.id = id;
-        this.machine = machine;
+        this.immutableFiles = immutableFiles;
         this.layout = layout;
-        this.onEnd = onEnd;
+        this.onCommit = onCommit;
+        this.onAbandon = onAbandon;
     }
 
     @Override
@@ -162,8 +172,14 @@ public final class IncomingCheckpoint implements SnapshotStore.Writer {
                 FileChanges.delete(earlier);
             }
         }
+        for (Path earlier : Directories.directories(layout.files()).reversed()) {
+            if (Directories.list(earlier).isEmpty()) {
+                FileChanges.delete(earlier);
+            }
+        }
+        layout.createDirectories(head.manifest());
         try {
-            local = new LocalFiles(machine.immutableFiles());
+            local = new LocalFiles(immutableFiles.list());
         } finally {
             InterruptFlag.clear();
         }
@@ -203,6 +219,7 @@ public final class IncomingCheckpoint implements SnapshotStore.Writer {
         DirectorySnapshot snapshot = Objects.requireNonNull(complete, "the checkpoint is incomplete");
         try {
             Directories.syncTree(layout.files());
+            onCommit.accept(snapshot);
         } catch (IOException e) {
             throw failed(e);
         }
@@ -212,13 +229,12 @@ public final class IncomingCheckpoint implements SnapshotStore.Writer {
                 id.bytes(),
                 checksums.size(),
                 fetchedBytes);
-        onEnd.accept(snapshot);
         return snapshot.id();
     }
 
     @Override
     public void close() {
-        onEnd.accept(null);
+        onAbandon.run();
     }
 
     /** Deletes the files. They may have filled the disk, and they cannot be trusted after a failed fsync. */

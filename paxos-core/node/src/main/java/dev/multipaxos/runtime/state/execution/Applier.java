@@ -443,6 +443,11 @@ public final class Applier implements Job {
         return snapshots.execution().isDurable();
     }
 
+    /** {@return whether the state machine's snapshots are saved directories} */
+    public boolean savesDirectories() {
+        return snapshots.execution().savesDirectories();
+    }
+
     /** Requests the last durable slot of the state machine's own store. The response is {@link Stored}. */
     public void requestStored() {
         tasks.add(new RequestStored());
@@ -540,7 +545,7 @@ public final class Applier implements Job {
 
     @Override
     public boolean mayTouchStorage(Thread thread) {
-        return isDurable() || ApplicationCode.isIn(thread, SnapshotRestorer.class);
+        return isDurable() || savesDirectories() || ApplicationCode.isIn(thread, SnapshotRestorer.class);
     }
 
     @Override
@@ -698,8 +703,8 @@ public final class Applier implements Job {
             throw e;
         } catch (RuntimeException e) {
             LOG.warn(
-                    "`snapshot` of the state machine threw after slot {}; the node continues without a new"
-                            + " snapshot",
+                    "`{}` of the state machine threw after slot {}; the node continues without a new snapshot",
+                    savesDirectories() ? "save" : "snapshot",
                     executed,
                     e);
             mailbox.add(new NotCaptured(executed, e));

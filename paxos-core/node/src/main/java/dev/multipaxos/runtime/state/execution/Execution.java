@@ -1,7 +1,10 @@
 package dev.multipaxos.runtime.state.execution;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.Codec;
+import dev.multipaxos.DirectoryStateMachine;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.ManagedStateMachine;
 import dev.multipaxos.Snapshot;
@@ -13,6 +16,7 @@ import dev.multipaxos.core.Configuration;
 import dev.multipaxos.core.Value;
 import dev.multipaxos.runtime.base.loop.InterruptFlag;
 import dev.multipaxos.runtime.state.checkpoint.CapturedCheckpoint;
+import dev.multipaxos.runtime.state.checkpoint.StoreDirectory;
 import dev.multipaxos.runtime.state.locks.GroupLocks;
 import dev.multipaxos.runtime.state.metadata.GroupMetadata;
 import dev.multipaxos.runtime.state.session.Sessions;
@@ -68,6 +72,7 @@ public final class Execution<C, R> implements SlotExecution {
     private final ClusterFeatureLevels levels;
     private final ChosenMembers members;
     private final @Nullable DurableStateMachine<C, R> durable; // the state machine, if it has a store of its own
+    private final @Nullable StoreDirectory directory; // null unless the state machine saves directories
     private final GroupMetadata metadata = new GroupMetadata();
     private final GroupLocks locks;
     private final ExecutedHistory history = new ExecutedHistory();
@@ -115,6 +120,7 @@ public final class Execution<C, R> implements SlotExecution {
         this.members = members;
         this.events = new LogEvents(this.stateMachine, levels, watches);
         this.durable = stateMachine instanceof DurableStateMachine<C, R> own ? own : null;
+        this.directory = stateMachine instanceof DirectoryStateMachine<C, R> saving ? new StoreDirectory(saving) : null;
         this.locks = new GroupLocks(durable != null);
         this.identity = new StateIdentity(metadata, locks, history);
         if (durable != null) {
@@ -191,6 +197,21 @@ public final class Execution<C, R> implements SlotExecution {
      */
     public boolean isDurable() {
         return durable != null;
+    }
+
+    /** {@return whether the state machine is a {@link DirectoryStateMachine}} */
+    public boolean savesDirectories() {
+        return directory != null;
+    }
+
+    /** Makes a {@link DirectoryStateMachine} replace its live data with the state before the first command. */
+    public void loadEmpty() {
+        try {
+            requireNonNull(directory).loadEmpty();
+        } catch (IOException | RuntimeException e) {
+            throw new ApplicationFailure(
+                    "`load` threw", e, "It must accept an empty directory, which means that nothing was saved yet");
+        }
     }
 
     /** {@return whether the state machine, or any state machine that it wraps, has the given type} */
@@ -516,7 +537,7 @@ public final class Execution<C, R> implements SlotExecution {
             throw e;
         } catch (RuntimeException e) {
             // A checkpoint consists of files, so its failure is the store's report about itself.
-            throw hasCheckpoints() ? e : new ApplicationFailure("`snapshot` threw", e, "");
+            throw hasCheckpoints() || savesDirectories() ? e : new ApplicationFailure("`snapshot` threw", e, "");
         }
         // A checkpoint lets the journal be trimmed up to this slot, but a restart deletes the checkpoint. The node can
         // then recover the slot only from the state machine's own store, so the slot must already be durable there.
@@ -557,7 +578,9 @@ public final class Execution<C, R> implements SlotExecution {
         responses.restore(header.slot(), header.metadata());
         try {
             locks.restore(header.metadata(), LockMetadata.readRecords(header, in));
-            if (durable == null) {
+            if (files != null && directory != null) {
+                directory.load(files);
+            } else if (durable == null) {
                 stateMachine.restore(in);
             } else if (files != null && durable instanceof CheckpointStateMachine<C, R> engine) {
                 installCheckpoint(engine, header.slot(), files);

@@ -2,6 +2,7 @@ package dev.multipaxos.runtime.state.execution;
 
 import dev.multipaxos.AdmittingStateMachine;
 import dev.multipaxos.CheckpointStateMachine;
+import dev.multipaxos.DirectoryStateMachine;
 import dev.multipaxos.DurableStateMachine;
 import dev.multipaxos.ManagedStateMachine;
 import dev.multipaxos.StateMachine;
@@ -34,6 +35,7 @@ public final class MachineLayers {
             DurableStateMachine.class,
             ManagedStateMachine.class,
             CheckpointStateMachine.class,
+            DirectoryStateMachine.class,
             ViewStateMachine.class,
             RequestService.class);
 

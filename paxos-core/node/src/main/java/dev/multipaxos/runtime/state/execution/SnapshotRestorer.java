@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.runtime.base.loop.NodeLog;
-import dev.multipaxos.runtime.state.checkpoint.CheckpointStore;
+import dev.multipaxos.runtime.state.checkpoint.DirectoryStore;
 import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.util.ApplicationFailure;
@@ -100,8 +100,8 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
      */
     public Restored tryOut(SnapshotStore.Id id, BooleanSupplier dispensable) throws StorageException {
         try (SnapshotStore.Reader reader = open(id)) {
-            boolean isCheckpoint = receivedFiles(id) != null; // Its files were verified as they arrived.
-            if (!isCheckpoint) {
+            boolean isCheckpoint = filesOf(id) != null;
+            if (!(store instanceof DirectoryStore directories && directories.isReceived(id))) {
                 SnapshotStore.verify(reader);
             }
             SnapshotInput in = new SnapshotInput(reader);
@@ -134,7 +134,7 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
     private void restore(SnapshotStore.Id id, SnapshotPart.Header header, SnapshotInput in, BooleanSupplier dispensable)
             throws IOException {
         try {
-            execution.restore(header, in, receivedFiles(id));
+            execution.restore(header, in, filesOf(id));
         } catch (IllegalStateException | Error e) {
             if (StoreFailedException.unwrap(e) instanceof StoreFailedException ofStore) {
                 throw ofStore; // The snapshot is not at fault, so it is kept.
@@ -173,10 +173,18 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
         }
     }
 
-    private static IllegalStateException refused(
-            SnapshotStore.Id id, long position, boolean isDismissed, Throwable failure) {
+    private IllegalStateException refused(SnapshotStore.Id id, long position, boolean isDismissed, Throwable failure) {
         String replaced = ReplacedJar.remedy(failure);
         Throwable cause = failure instanceof ApplicationFailure ? requireNonNull(failure.getCause()) : failure;
+        String next = isDismissed
+                ? "The next start skips this snapshot: the previous snapshot and the log after it hold the complete state"
+                : "The snapshot is kept, and the next start reads it again";
+        if (execution.savesDirectories()) {
+            return new ApplicationFailure(
+                    "`load` failed on the save of slot " + id.slot(),
+                    cause,
+                    replaced + "Check that it reads what `save` writes, and start the member again. " + next);
+        }
         return new ApplicationFailure(
                 "`restore` failed on the snapshot of slot " + id.slot() + " after " + position + " of " + id.bytes()
                         + " bytes",
@@ -187,10 +195,7 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
                         + " not write all data: if `writeTo` wraps the stream, in a BufferedOutputStream"
                         + " for instance, it must call flush() at the end. Correct that, and start the"
                         + " node again with a new state machine. "
-                        + (isDismissed
-                                ? "The next start skips this snapshot: the previous snapshot and the log after it"
-                                        + " hold the complete state"
-                                : "The snapshot is kept, and the next start reads it again"));
+                        + next);
     }
 
     /**
@@ -215,8 +220,8 @@ public record SnapshotRestorer(SnapshotStore store, BootstrapConfig bootstrapCon
         }
     }
 
-    private @Nullable Path receivedFiles(SnapshotStore.Id id) {
-        return store instanceof CheckpointStore checkpoints ? checkpoints.receivedFiles(id) : null;
+    private @Nullable Path filesOf(SnapshotStore.Id id) {
+        return store instanceof DirectoryStore directories ? directories.filesOf(id) : null;
     }
 
     private SnapshotStore.Reader open(SnapshotStore.Id id) throws StorageException {

@@ -1,26 +1,34 @@
 package dev.multipaxos.runtime.state.store;
 
+import dev.multipaxos.DirectoryStateMachine;
 import dev.multipaxos.ManagedStateMachine;
 import dev.multipaxos.StateMachine;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Closes a {@link ManagedStateMachine} after the last task that uses it (a user) has finished. Closing a native
+ * Closes a {@link ManagedStateMachine} or {@link DirectoryStateMachine} after the last task that uses it (a user) has finished. Closing a native
  * database while another thread uses it would crash the process. Thread-safe.
  */
 public final class StoreLifecycle {
-    private @Nullable ManagedStateMachine<?, ?> machine; // All fields are guarded by this.
+    private @Nullable AutoCloseable machine; // All fields are guarded by this.
     private int users = 1; // The member itself counts as a user until close is called.
     private boolean isClosing;
     private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
 
     /**
-     * Takes responsibility for closing a state machine, if it is a {@link ManagedStateMachine}. The caller must be
+     * Takes responsibility for closing a state machine, if it is {@link #closeable}. The caller must be
      * registered as a user.
      */
     public synchronized void manage(StateMachine<?, ?> candidate) {
-        machine = candidate instanceof ManagedStateMachine<?, ?> managed ? managed : null;
+        machine = closeable(candidate);
+    }
+
+    /** {@return the state machine if the library must close it; otherwise null} */
+    public static @Nullable AutoCloseable closeable(StateMachine<?, ?> machine) {
+        return machine instanceof ManagedStateMachine || machine instanceof DirectoryStateMachine
+                ? (AutoCloseable) machine
+                : null;
     }
 
     /** Registers a user, which must call {@link #leave}. Returns false if the state machine is already closed. */
@@ -34,7 +42,7 @@ public final class StoreLifecycle {
 
     /** Unregisters a user. The last user closes the state machine. */
     public void leave() {
-        ManagedStateMachine<?, ?> last;
+        AutoCloseable last;
         synchronized (this) {
             if (--users > 0) {
                 return;

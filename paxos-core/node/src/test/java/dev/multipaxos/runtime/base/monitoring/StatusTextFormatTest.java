@@ -256,7 +256,8 @@ class StatusTextFormatTest {
                 Duration.ofMillis(8),
                 new IllegalStateException("two\r\nlines"),
                 9,
-                10);
+                10,
+                11);
         String text = """
                 name a b
                 type account
@@ -271,7 +272,8 @@ class StatusTextFormatTest {
                 executingMillis 8
                 failure java.lang.IllegalStateException: two  lines
                 replicas 9
-                wantedReplicas 10""";
+                wantedReplicas 10
+                term 11""";
 
         assertThat(StatusText.write(group)).isEqualTo(text);
         assertThat(StatusText.write(StatusText.readGroup(text))).isEqualTo(text);

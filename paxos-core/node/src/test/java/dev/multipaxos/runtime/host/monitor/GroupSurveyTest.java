@@ -74,7 +74,8 @@ class GroupSurveyTest {
                     Duration.ofSeconds(one.executing),
                     null,
                     one.entry.hosts().size(),
-                    one.entry.hosts().size());
+                    one.entry.hosts().size(),
+                    1);
             survey.add(new GroupSample(
                     status,
                     one.entry,

@@ -129,7 +129,7 @@ class CheckpointTransferTest implements TimeSource, TransferContext {
         IncomingSnapshot incoming = fetch(id, Long.MAX_VALUE);
         assertThat(incoming.hasValidChecksum()).isTrue();
         assertThat(incoming.commit()).isEqualTo(id);
-        assertThat(DirectoryMachine.contents(requireNonNull(receiver.receivedFiles(id))))
+        assertThat(DirectoryMachine.contents(requireNonNull(receiver.filesOf(id))))
                 .isEqualTo(DirectoryMachine.contents(source.data()));
         assertThat(DirectoryMachine.contents(target.data())).isEqualTo(own);
     }
@@ -175,7 +175,7 @@ class CheckpointTransferTest implements TimeSource, TransferContext {
 
         assertThat(fetched).isBetween(10_000L, 15_000L);
         assertThat(Files.isSameFile(
-                        requireNonNull(receiver.receivedFiles(id)).resolve("a"),
+                        requireNonNull(receiver.filesOf(id)).resolve("a"),
                         target.data().resolve("renamed")))
                 .isTrue();
     }
