@@ -211,11 +211,16 @@ class DirectoryStateMachineTest {
     }
 
     @Test
-    void a_linked_file_that_changes_in_place_fails_the_next_save_and_loses_nothing() {
+    void a_linked_file_that_changes_in_place_fails_the_saves_until_it_is_copied() {
+        AtomicBoolean links = new AtomicBoolean(true);
         PaxosNode<Long, Long> node = start(new SegmentSum(live(1)) {
             @Override
             void saveActive(Path active, Path target) throws IOException {
-                Files.createLink(target, active);
+                if (links.get()) {
+                    Files.createLink(target, active);
+                } else {
+                    super.saveActive(active, target);
+                }
             }
         });
         add(node, 1);
@@ -223,6 +228,9 @@ class DirectoryStateMachineTest {
         add(node, 1);
 
         assertThatThrownBy(() -> node.snapshot().join()).hasMessageContaining("must never change in place");
+        links.set(false);
+        Cluster.await(
+                () -> node.status().snapshot().slot() == node.status().log().executedSlot()); // by a retry
         assertThat(sumAfterRestart(new SegmentSum(live(1)))).isEqualTo(2);
     }
 
