@@ -255,6 +255,22 @@ class HostCommandsTest {
     }
 
     @Test
+    @Tag("slow")
+    void a_group_is_created_on_named_hosts_and_moved_to_others() {
+        startHosts();
+        succeed("members", "create", "3", "1", "--group", "a", "--type", "counter");
+        assertThat(eventually("status", "--groups")).contains("placed on [1, 3]");
+        assertFails(1, "it has the placed groups \"a\"", "members", "retire", "3");
+
+        assertThat(succeed("members", "place", "2,1", "--group", "a")).contains("is placed on hosts [1, 2]");
+        assertThat(hosts.get(2).group(COUNTER, "a").hosts().join()).containsExactly(1, 2);
+        assertThat(eventually("status", "--groups", "--json")).containsPattern("\"placed\" ?: ?true");
+        assertFails(2, "specify --group", "members", "place", "1");
+        assertFails(2, "[1, 1]", "members", "place", "1", "1", "--group", "a");
+        assertFails(1, "nobody", "members", "place", "1", "--group", "nobody");
+    }
+
+    @Test
     void options_for_hosts_are_rejected_for_nodes() {
         try (Cluster nodes = new Cluster(1).overTcp().startAll()) {
             for (String line :

@@ -17,7 +17,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the encodings of format 2 of the catalog (the list of all groups and their hosts). They must never change.
+ * Tests the encodings of formats 2 and 3 of the catalog (the list of all groups and their hosts). They must never change.
  * {@link HostBytesTest} covers format 1.
  */
 class CatalogBytesTest {
@@ -78,6 +78,31 @@ class CatalogBytesTest {
             byte[] part = Arrays.copyOf(golden, length);
             assertThatThrownBy(() -> read(part)).isInstanceOf(IOException.class);
         }
-        assertThatThrownBy(() -> read(hex("02 2003"))).hasMessageContaining("a catalog of format 3");
+        assertThatThrownBy(() -> read(hex("02 2004"))).hasMessageContaining("a catalog of format 4");
+    }
+
+    @Test
+    void the_commands_of_format_3_match_their_golden_bytes() throws IOException {
+        assertCommand(
+                new CatalogCommand.CreatePlaced("t", "a", List.of(1, 3), GroupEntry.Seed.NONE),
+                "7a0c 0a0174 120161 1a020103 2200");
+        assertCommand(new CatalogCommand.Place("a", List.of(2)), "820106 120161 1a0102");
+        assertCommand(new CatalogCommand.Failed(5, new GroupEntry.Failure(2, "x")), "8a0109 0805 1205 0802 120178");
+        assertCommand(new CatalogCommand.Replace(3, 4), "920104 1003 1804");
+    }
+
+    @Test
+    void a_state_of_format_3_matches_its_golden_bytes() throws IOException {
+        GroupEntry group = GroupEntry.bootstrapped(5, "t", "a", List.of(1), GroupEntry.PLACED)
+                .failed(new GroupEntry.Failure(2, "x"));
+        CatalogCodec.State state = new CatalogCodec.State(6, List.of(WITNESS.succeededBy(4)), List.of(group), true);
+        byte[] golden = hex("08 0806 1001 1801 2003 14" + WITNESS_HEX + "4004"
+                + "25 0805 120174 1a0161 220101 2a0408011005 40ffffffffffffffffff01 5200 6205 0802 120178");
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+
+        CatalogCodec.write(state, out);
+
+        assertThat(out.toByteArray()).inHexadecimal().isEqualTo(golden);
+        assertThat(read(golden)).isEqualTo(state);
     }
 }

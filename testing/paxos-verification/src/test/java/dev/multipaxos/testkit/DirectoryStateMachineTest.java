@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
+import dev.multipaxos.GroupType;
 import dev.multipaxos.Member;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosException;
+import dev.multipaxos.PaxosHost;
 import dev.multipaxos.PaxosNode;
 import dev.multipaxos.Retention;
 import dev.multipaxos.Timing;
@@ -18,6 +20,7 @@ import dev.multipaxos.operator.BackupOptions;
 import dev.multipaxos.operator.Operator;
 import dev.multipaxos.operator.Restoration;
 import dev.multipaxos.storage.FileStorage;
+import dev.multipaxos.storage.StorageKeys;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.util.Directories;
 import java.io.IOException;
@@ -294,6 +297,24 @@ class DirectoryStateMachineTest {
         assertThat(live(2).resolve("empty/directory")).isEmptyDirectory();
         files.forEach(name -> assertThat(live(2).resolve(name)).hasContent(name.startsWith("empty") ? "" : name));
         assertThat(Directories.files(live(2))).hasSize(files.size() + 1);
+    }
+
+    @Test
+    void keys_do_not_suggest_that_the_directories_are_encrypted() throws IOException {
+        StorageKeys keys = StorageKeys.file(Files.writeString(directory.resolve("keys"), "k " + "1".repeat(64)));
+        Membership one = Membership.of("1=" + address(1));
+        var type = GroupType.ofDirectories("sum", name -> new SegmentSum(live(1)), Codec.int64(), Codec.int64());
+
+        assertThatThrownBy(builder(1, new SegmentSum(live(1)))
+                        .member(1, one)
+                        .storage(FileStorage.at(directory.resolve("node"), keys))::start)
+                .hasMessageContaining("withEncryptedStores()");
+        assertThatThrownBy(PaxosHost.builder()
+                        .types(type)
+                        .member(1, one)
+                        .transport(NettyTransport.tcp())
+                        .storage(FileStorage.at(directory.resolve("host"), keys))::start)
+                .hasMessageContaining("withEncryptedStores()");
     }
 
     @Test

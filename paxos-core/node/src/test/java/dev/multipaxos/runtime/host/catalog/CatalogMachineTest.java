@@ -118,6 +118,73 @@ class CatalogMachineTest {
         return out.toByteArray();
     }
 
+    // ---- placed groups
+
+    private void place(String name, Integer... hosts) {
+        done(new CatalogCommand.CreatePlaced("t", name, List.of(hosts), GroupEntry.Seed.NONE));
+    }
+
+    @Test
+    void a_placed_group_stays_in_one_zone_which_is_reported() {
+        bootstrap("a", "a", "a", "b", "c");
+        place("g", 1, 2, 3);
+
+        assertThat(done(new Repair(heard))).isZero();
+        assertThat(done(new CatalogCommand.Spread(heard))).isZero();
+        assertThat(create("g").hosts()).containsExactly(1, 2, 3);
+        assertThat(problems()).anyMatch(problem -> problem.contains("moves only with setHosts"));
+
+        done(new Resize("g", 3, heard));
+        assertThat(group("g").isPlaced()).isFalse();
+    }
+
+    @Test
+    void a_placed_group_needs_known_hosts_with_its_type_and_a_majority_of_full_replicas() {
+        bootstrap("a", "b", "W");
+        place("g", 1, 2, 3);
+
+        assertThat(apply(new CatalogCommand.Place("g", List.of(1, 3))).refusal())
+                .contains("witness");
+        assertThat(apply(new CatalogCommand.Place("g", List.of(1, 9))).refusal())
+                .contains("no host 9");
+        assertThat(apply(new CatalogCommand.CreatePlaced("other", "h", List.of(1), GroupEntry.Seed.NONE))
+                        .refusal())
+                .contains("other");
+        assertThat(group("g").isMoving()).isFalse();
+    }
+
+    @Test
+    void a_host_with_placed_groups_is_retired_only_in_favour_of_its_successor() {
+        bootstrap("", "", "", "", "");
+        place("g", 1, 2, 3);
+        assertThat(apply(new CatalogCommand.Retire(3, heard)).refusal()).contains("\"g\"", "setHosts");
+
+        done(new CatalogCommand.Replace(3, 5));
+        done(new CatalogCommand.Retire(3, heard));
+
+        assertThat(group("g").hosts()).containsExactly(1, 2, 5);
+        assertThat(group("g").isPlaced()).isTrue();
+    }
+
+    @Test
+    void a_growing_group_needs_no_further_hosts_and_a_failed_host_is_not_tried_again_until_it_restarts() {
+        bootstrap("", "");
+        create("g");
+        join("");
+        assertThat(done(new Repair(heard))).isOne();
+        assertThat(problems()).isEmpty();
+
+        int member = requireNonNull(group("g").on(3)).member();
+        done(new CatalogCommand.Failed(group("g").id(), new GroupEntry.Failure(member, "it threw")));
+        finishMoves();
+        assertThat(group("g").hosts()).containsExactly(1, 2);
+        assertThat(done(new Repair(heard))).isZero();
+        assertThat(problems()).singleElement().asString().contains("have stopped on hosts [3]");
+
+        done(announce(3, "", Role.FULL));
+        assertThat(done(new Repair(heard))).isOne();
+    }
+
     // ---- the upgrade
 
     @Test
