@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * @param replicas the number of replicas, including witnesses; if the group is moving, the number before the move
  * @param wantedReplicas the number of replicas that the group should have. If the group has fewer, it grows as soon as
  *     more hosts can take it
- * @param term the term of the latest leader that this host has known since the replica opened, or 0. It is that leader's
- *     {@link LeaderTerm#token}, so it is the same on all hosts and grows with each election, in large steps
+ * @param term the term of the latest leader that this host has known since the replica opened, or 0. It is that
+ *     leader's {@link LeaderTerm#token}, so it is the same on all hosts and grows with each election, in large steps
  */
 public record GroupStatus(
         String name,

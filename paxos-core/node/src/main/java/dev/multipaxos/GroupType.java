@@ -202,7 +202,9 @@ public final class GroupType<S extends StateMachine<C, R>, C, R extends @Nullabl
         return "type \"" + name + "\"";
     }
 
-    /** The factory of a type without store numbers. It passes on what the function reports about a full state or upkeep. */
+    /**
+     * The factory of a type without store numbers. It passes on what the function reports about a full state or upkeep.
+     */
     private record ByName<S>(Function<String, S> function) implements Factory<S>, StoreReporter, HostUpkeep {
         @Override
         public S make(String group, int store) {

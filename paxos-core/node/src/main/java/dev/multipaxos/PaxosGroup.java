@@ -291,9 +291,10 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R extends @Nullab
 
     /**
      * Moves the group's replica from one host to another while the group keeps serving requests. This method may be
-     * called on any host. Unless the group is placed, a move is rejected if the loss of one zone would then stop it. It is also rejected if
-     * half of the group's replicas would be on witnesses (hosts that vote but run no state machines). When the group
-     * leaves the old host, the requests that are still pending there fail with {@link PaxosException.NodeStopped}.
+     * called on any host. Unless the group is placed, a move is rejected if the loss of one zone would then stop it. It
+     * is also rejected if half of the group's replicas would be on witnesses (hosts that vote but run no state
+     * machines). When the group leaves the old host, the requests that are still pending there fail with {@link
+     * PaxosException.NodeStopped}.
      *
      * @param from the host that gives up its replica; this host may be down
      * @param to the host that receives the replica. It can be a host that does not run the group, a host that is still
@@ -352,9 +353,9 @@ public final class PaxosGroup<S extends StateMachine<C, R>, C, R extends @Nullab
      * Asks where the group runs. This method may be called on any host. {@link HostListener#groupHostsChanged} reports
      * the same without a request, and needs no majority.
      *
-     * @return the ids of the group's hosts in ascending order, which during a move are those from before the move; empty
-     *     if the group does not exist. The future fails with {@link PaxosException.Unavailable} if no majority of all
-     *     hosts confirms that the list is up to date
+     * @return the ids of the group's hosts in ascending order, which during a move are those from before the move;
+     *     empty if the group does not exist. The future fails with {@link PaxosException.Unavailable} if no majority of
+     *     all hosts confirms that the list is up to date
      */
     public CompletableFuture<List<Integer>> hosts() {
         return host.call(callDeadline, (started, left) -> started.calls().hostsOf(name));

@@ -116,10 +116,10 @@ public final class PaxosHost implements AutoCloseable {
     }
 
     /**
-     * Creates a <i>placed</i> group: one that runs on the given hosts, and moves only when it is told to. {@link #spread}
-     * and the automatic repairs leave it alone, and its leader is not balanced by load. A host that replaces one of its
-     * hosts inherits it. If a group with this name and type exists, the call returns that group, wherever it runs. All
-     * hosts may therefore make this call at every start.
+     * Creates a <i>placed</i> group: one that runs on the given hosts, and moves only when it is told to. {@link
+     * #spread} and the automatic repairs leave it alone, and its leader is not balanced by load. A host that replaces
+     * one of its hosts inherits it. If a group with this name and type exists, the call returns that group, wherever it
+     * runs. All hosts may therefore make this call at every start.
      *
      * <p>The call fails with {@link PaxosException.NotExecuted} if a host does not exist, is retired, lacks the type or
      * has reached {@link Builder#groupsMax}, or if half of the hosts are witnesses. It also fails while some hosts

@@ -38,8 +38,8 @@
  *       {@link dev.multipaxos.CursorStatus}.
  *   <li><b>State in your own store:</b> {@link dev.multipaxos.DurableStateMachine},
  *       {@link dev.multipaxos.ManagedStateMachine}, {@link dev.multipaxos.CheckpointStateMachine},
- *       {@link dev.multipaxos.StoreReporter}, {@link dev.multipaxos.StoreStatus},
- *       {@link dev.multipaxos.StoreFailedException}.
+ *       {@link dev.multipaxos.DirectoryStateMachine}, {@link dev.multipaxos.StoreReporter},
+ *       {@link dev.multipaxos.StoreStatus}, {@link dev.multipaxos.StoreFailedException}.
  *   <li><b>Wrapping a state machine:</b> {@link dev.multipaxos.StateMachineWrapper}.
  *   <li><b>Changing and restarting members:</b> {@link dev.multipaxos.Members},
  *       {@link dev.multipaxos.MembershipChange}, {@link dev.multipaxos.StopSafety}.

@@ -394,9 +394,9 @@ public final class Restoration implements AutoCloseable {
     }
 
     /**
-     * Gives the hosts of {@linkplain dev.multipaxos.PaxosGroup#setHosts placed groups} new ids. A placed group is always
-     * restored on its own hosts, so the restore fails if one of those ids is not a host of the new cluster. The other
-     * groups ignore the mapping.
+     * Gives the hosts of {@linkplain dev.multipaxos.PaxosGroup#setHosts placed groups} new ids. A placed group is
+     * always restored on its own hosts, so the restore fails if one of those ids is not a host of the new cluster. The
+     * other groups ignore the mapping.
      *
      * @param newIds the new id for each old one; an id that is not listed stays the same. If two hosts of a group get
      *     the same id, the group has one replica fewer. Pass the same mapping when restoring each host

@@ -17,8 +17,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the encodings of formats 2 and 3 of the catalog (the list of all groups and their hosts). They must never change.
- * {@link HostBytesTest} covers format 1.
+ * Tests the encodings of formats 2 and 3 of the catalog (the list of all groups and their hosts). They must never
+ * change. {@link HostBytesTest} covers format 1.
  */
 class CatalogBytesTest {
 

@@ -246,7 +246,9 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
         return machine;
     }
 
-    /** {@return a new state machine for an incarnation of a node} One that saves directories has loaded an empty one. */
+    /**
+     * {@return a new state machine for an incarnation of a node} One that saves directories has loaded an empty one.
+     */
     StateMachine<C, R> start(Store files, int node, int incarnation) {
         Place place = files.next(node, incarnation);
         StateMachine<C, R> machine = machine(place);

@@ -242,8 +242,8 @@ public final class HostCalls {
     }
 
     /**
-     * Waits until a group has stopped moving. Fails if a new replica has stopped, or if a later request has cancelled or
-     * replaced the caller's change.
+     * Waits until a group has stopped moving. Fails if a new replica has stopped, or if a later request has cancelled
+     * or replaced the caller's change.
      */
     private CompletableFuture<Integer> moved(int id, String name, Predicate<GroupEntry> isAsRequested) {
         Supplier<String> unfinished = () -> "group \"" + name + "\" is still moving: it needs a majority of its former"

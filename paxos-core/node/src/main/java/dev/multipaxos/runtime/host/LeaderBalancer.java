@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Transfers a group's leadership to a host that has less load, or to the group's preferred host. A host's load is the
  * sum of the weights of the groups that it leads, and a group's weight grows with its rate of slots. All groups are
- * examined once a second. A placed group follows only a preference. No leadership goes to a host that is clearly slower than this one, and only a preference
- * sends it to a host that is clearly farther from the group's quorum. Owned by the loop.
+ * examined once a second. A placed group follows only a preference. No leadership goes to a host that is clearly slower
+ * than this one, and only a preference sends it to a host that is clearly farther from the group's quorum. Owned by the
+ * loop.
  */
 final class LeaderBalancer {
 

@@ -405,7 +405,9 @@ final class OperatorRequests {
         throw new WireException("a request to restore a group has no valid command for that group", null);
     }
 
-    /** Decodes the command that names a group's hosts, which must be for the group that the caller is authorized for. */
+    /**
+     * Decodes the command that names a group's hosts, which must be for the group that the caller is authorized for.
+     */
     private Supplier<CompletableFuture<?>> placing(String name, Bytes command) throws WireException {
         return switch (CatalogCodec.decodeCommand(command)) {
             case CatalogCommand.CreatePlaced create

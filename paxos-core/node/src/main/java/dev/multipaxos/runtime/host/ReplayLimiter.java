@@ -10,8 +10,8 @@ import java.util.concurrent.atomic.LongAdder;
 /**
  * Starts snapshots whenever the groups of a host have together executed slots for as long as a restart should replay.
  * The snapshots may take a tenth of that time. A group that knows its cost decides by itself. The other groups take
- * their snapshots one after another, the longest replay first, until that time is used up. A group that saves directories
- * takes no part, because a save costs too much to be made for the sake of other groups. Owned by the loop.
+ * their snapshots one after another, the longest replay first, until that time is used up. A group that saves
+ * directories takes no part, because a save costs too much to be made for the sake of other groups. Owned by the loop.
  */
 final class ReplayLimiter {
     private record Candidate(HostedGroup<?, ?, ?> group, long replayNanos) {}

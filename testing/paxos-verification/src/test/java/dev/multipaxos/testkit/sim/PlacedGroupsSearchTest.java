@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs placed groups beside others through faults and moves, backs them up meanwhile, and restores the backup onto hosts
- * with other ids. {@code -Dhosts.seeds} sets the number of seeds, and {@code -Dhosts.first} sets the first seed.
+ * Runs placed groups beside others through faults and moves, backs them up meanwhile, and restores the backup onto
+ * hosts with other ids. {@code -Dhosts.seeds} sets the number of seeds, and {@code -Dhosts.first} sets the first seed.
  */
 @Tag("slow")
 @Tag("search")

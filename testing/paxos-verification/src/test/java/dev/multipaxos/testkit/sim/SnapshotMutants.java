@@ -72,7 +72,7 @@ final class SnapshotMutants {
                                 "state/execution/SnapshotRestorer",
                                 "SNAPSHOT_NOT_VERIFIED",
                                 "the state machine restores a snapshot whose integrity has not been verified",
-                                "if (!isCheckpoint)",
+                                "if (!(store instanceof DirectoryStore directories && directories.isReceived(id)))",
                                 "if (false)")
                         .foundBy(
                                 "runtime.ApplierTest.a_corrupt_snapshot_is_not_restored_and_leaves_the_state_unchanged"),

@@ -426,8 +426,8 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Catalo
     }
 
     /**
-     * Cancels a move whose new replica has stopped, and records the reason. A move that cannot be cancelled, such as one
-     * away from a retired host, continues when the replica's host restarts.
+     * Cancels a move whose new replica has stopped, and records the reason. A move that cannot be cancelled, such as
+     * one away from a retired host, continues when the replica's host restarts.
      */
     private CatalogResult onFailed(Failed report) {
         GroupEntry group = catalog.group(report.group());

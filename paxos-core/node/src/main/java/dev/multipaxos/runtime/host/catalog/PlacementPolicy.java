@@ -132,8 +132,8 @@ final class PlacementPolicy {
     }
 
     /**
-     * Like {@link #repaired}, for a repair that nobody has asked for. It leaves a placed group and a moving group alone,
-     * and does not repeat a move that has failed.
+     * Like {@link #repaired}, for a repair that nobody has asked for. It leaves a placed group and a moving group
+     * alone, and does not repeat a move that has failed.
      */
     List<Integer> repairedAutomatically(GroupEntry group) {
         if (group.isPlaced() || group.isMoving()) {

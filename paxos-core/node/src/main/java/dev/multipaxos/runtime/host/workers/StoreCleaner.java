@@ -14,7 +14,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.slf4j.event.Level;
 
-/** Deletes the stores of groups that have left the host, for the types that have a {@link StoreFactory} or save directories. */
+/**
+ * Deletes the stores of groups that have left the host, for the types that have a {@link StoreFactory} or save
+ * directories.
+ */
 public final class StoreCleaner implements PooledGroup {
     private static final OneLineLog LOG = NodeLog.of(StoreCleaner.class);
 

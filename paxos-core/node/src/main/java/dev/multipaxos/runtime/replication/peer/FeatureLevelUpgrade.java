@@ -347,7 +347,7 @@ public final class FeatureLevelUpgrade implements Deadlines.Task {
                 LOG.warn("timers and sessionEnded stay disabled until every member is upgraded and running: {}", now);
             }
             FeatureLevels own = identity.levels();
-            boolean differs = !raised.covers(own.withNoneEnabled());
+            boolean differs = !raised.covers(wanted(own, raised).withNoneEnabled());
             LOG.log(
                     differs ? Level.INFO : Level.DEBUG,
                     "node {} supports {}, and feature level {}; the cluster stays at {}, and level {},"

@@ -17,8 +17,8 @@ public interface HostedSnapshots extends SnapshotStore {
     void whenDurable(Runnable then);
 
     /**
-     * Declares that the group saves directories. The host cannot try such a save on a second state machine, so the store
-     * keeps unverified snapshots and their fallback, like that of a node. Must be called before any other method.
+     * Declares that the group saves directories. The host cannot try such a save on a second state machine, so the
+     * store keeps unverified snapshots and their fallback, like that of a node. Must be called before any other method.
      */
     void keepFallbacks();
 

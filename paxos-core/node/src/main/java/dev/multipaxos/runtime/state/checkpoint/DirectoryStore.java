@@ -5,8 +5,8 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store whose snapshots are directories of files: checkpoints or saves. Thread-safe. Files are deleted on the transfer
- * thread.
+ * A store whose snapshots are directories of files: checkpoints or saves. Thread-safe. Files are deleted on the
+ * transfer thread.
  */
 public interface DirectoryStore extends SnapshotStore {
 

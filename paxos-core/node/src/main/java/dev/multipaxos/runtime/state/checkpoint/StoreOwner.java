@@ -12,8 +12,8 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replica that a {@link StoreDirectory} belongs to. The name of an empty file among the saves records it. The library
- * replaces or deletes live data only after that file is durable, and only for its owner.
+ * The replica that a {@link StoreDirectory} belongs to. The name of an empty file among the saves records it. The
+ * library replaces or deletes live data only after that file is durable, and only for its owner.
  *
  * @param storageId identifies the member's data directory
  * @param store the number of the replica on its host; 0 for a node

@@ -7,8 +7,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Closes a {@link ManagedStateMachine} or {@link DirectoryStateMachine} after the last task that uses it (a user) has finished. Closing a native
- * database while another thread uses it would crash the process. Thread-safe.
+ * Closes a {@link ManagedStateMachine} or {@link DirectoryStateMachine} after the last task that uses it (a user) has
+ * finished. Closing a native database while another thread uses it would crash the process. Thread-safe.
  */
 public final class StoreLifecycle {
     private @Nullable AutoCloseable machine; // All fields are guarded by this.
