@@ -424,7 +424,8 @@ final class CheckedMachine<C, R extends @Nullable Object> implements StateMachin
     void end(boolean cleanShutdown, boolean powerLost) {
         abandonSnapshotCheck();
         workload.leave(copy);
-        if (hasFiles && workload.directory(inner) instanceof CheckedDirectory directory) {
+        CheckedDirectory directory = workload.directory(inner);
+        if (hasFiles && directory != null) {
             directory.end(cleanShutdown, powerLost, random);
         } else if (store == null) {
             workload.leave(inner);

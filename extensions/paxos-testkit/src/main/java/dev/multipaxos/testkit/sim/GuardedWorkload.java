@@ -278,9 +278,10 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
 
     /** Releases a state machine that belongs to no node. */
     void leave(@Nullable StateMachine<C, R> machine) {
+        CheckedDirectory directory = directory(machine);
         if (machine instanceof StandaloneStore<C, R> standaloneStore) {
             standaloneStore.close();
-        } else if (directory(machine) instanceof CheckedDirectory directory) {
+        } else if (directory != null) {
             directory.leave();
         }
     }
@@ -355,7 +356,8 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
 
     Snapshot capture(StateMachine<C, R> machine, Supplier<String> owner) {
         Snapshot snapshot = guard(() -> "snapshot: capturing it: " + owner.get(), machine::snapshot);
-        return directory(machine) instanceof CheckedDirectory directory ? directory.checked(snapshot, owner) : snapshot;
+        CheckedDirectory directory = directory(machine);
+        return directory == null ? snapshot : directory.checked(snapshot, owner);
     }
 
     Bytes write(Snapshot snapshot, Supplier<String> owner) {
@@ -376,10 +378,11 @@ final class GuardedWorkload<C, R extends @Nullable Object> {
     }
 
     void restore(StateMachine<C, R> machine, long slot, Bytes snapshot, Supplier<String> owner) {
+        CheckedDirectory directory = directory(machine);
         if (machine instanceof StandaloneStore<C, R> standaloneStore) {
             standaloneStore.install(slot, snapshot);
             return;
-        } else if (directory(machine) instanceof CheckedDirectory directory) {
+        } else if (directory != null) {
             directory.load(snapshot, owner);
             return;
         }

@@ -272,9 +272,10 @@ final class SnapshotCheck<C, R extends @Nullable Object> {
                 used != null ? restored(used, early, how) : restored(workload.machine(), written, how);
         Tried late = Tried.snapshot(how);
         happened.forEach(each -> checkSameBehavior(next, each, late));
+        CheckedDirectory directory = workload.directory(restored);
         if (restored instanceof StandaloneStore<C, R> stored) {
             checkRecovery(stored);
-        } else if (workload.directory(restored) instanceof CheckedDirectory directory) {
+        } else if (directory != null) {
             checkRecovery(directory);
         }
         return next;
