@@ -76,12 +76,13 @@ final class CheckedDirectory {
     /** {@return a save that checks, when it is written, that it has not changed since now} */
     Snapshot checked(Snapshot save, Supplier<String> owner) {
         checkLoaded();
-        Bytes early = workload.write(save::writeTo, owner);
+        Snapshot unclosed = out -> save.writeTo(out); // Writing the save itself would close it.
+        Bytes early = workload.write(unclosed, owner);
         final class Checked implements Snapshot, AutoCloseable {
             @Override
             public void writeTo(OutputStream out) throws IOException {
                 workload.check(
-                        workload.write(save::writeTo, owner).equals(early),
+                        workload.write(unclosed, owner).equals(early),
                         () -> "directory: a save of " + owner.get() + " has changed since `save` returned. " + RULE);
                 out.write(early.toArray());
             }
