@@ -8,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.IdentityHashMap;
-import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,10 +23,10 @@ final class Places {
     private @Nullable Path root;
     private int made;
     private final Set<AutoCloseable> open = Collections.newSetFromMap(new IdentityHashMap<>());
-    private final Map<StateMachine<?, ?>, CheckedDirectory> directories = new IdentityHashMap<>();
+    private final IdentityHashMap<StateMachine<?, ?>, CheckedDirectory> directories = new IdentityHashMap<>();
 
     /** {@return the checks of each open state machine that saves directories} */
-    Map<StateMachine<?, ?>, CheckedDirectory> directories() {
+    IdentityHashMap<StateMachine<?, ?>, CheckedDirectory> directories() {
         return directories;
     }
 
