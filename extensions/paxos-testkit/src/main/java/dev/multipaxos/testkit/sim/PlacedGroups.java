@@ -100,7 +100,7 @@ final class PlacedGroups {
                                     : group.isPlaced() && allowed.contains(group.hosts())),
                     "placement: the catalog has %s, but the calls have named the hosts %s",
                     group,
-                    allowed);
+                    told(group.name()));
         }
     }
 }
