@@ -8,7 +8,9 @@ import dev.multipaxos.tools.Summary.Other;
 import dev.multipaxos.tools.Summary.Segment;
 import dev.multipaxos.tools.Summary.Snapshot;
 import dev.multipaxos.wire.BootstrapConfig;
+import dev.multipaxos.wire.PeerText;
 import dev.multipaxos.wire.stored.PeerStorageRecord;
+import dev.multipaxos.wire.stored.SaveRecord;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
@@ -83,8 +85,11 @@ final class InspectCommand extends DirectoryCommand {
             }
         }
         for (Snapshot snapshot : summary.snapshots()) {
+            SaveRecord save = summary.save(snapshot);
             out.println(snapshot.file() + ": group " + snapshot.group() + " up to slot " + snapshot.slot() + ", "
-                    + snapshot.bytes() + " bytes");
+                    + (save == null
+                            ? snapshot.bytes() + " bytes"
+                            : save.bytes() + " bytes in " + PeerText.oneLine(save.directory())));
         }
         for (Other other : summary.others()) {
             out.println(other.file() + ": " + other.bytes() + " bytes");

@@ -4,6 +4,7 @@ import dev.multipaxos.operator.PlacementChanges;
 import dev.multipaxos.wire.PeerText;
 import java.io.IOException;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import picocli.CommandLine.Command;
@@ -21,6 +22,12 @@ final class PlacementCommands {
         @ParentCommand
         private MembersCommand members;
 
+        private List<String> addresses = List.of();
+
+        final List<String> addresses() {
+            return addresses;
+        }
+
         /** Makes the change. {@return a description of the result} */
         abstract String change(Target target, PlacementChanges changes) throws IOException;
 
@@ -28,6 +35,7 @@ final class PlacementCommands {
         public final Integer call() throws IOException {
             Output output = members.output();
             Cluster cluster = members.connection().cluster();
+            addresses = cluster.addresses();
             AtomicBoolean isFirst = new AtomicBoolean(true);
             String result = cluster.onTarget(target -> {
                 try {
@@ -35,7 +43,7 @@ final class PlacementCommands {
                             target,
                             target.operator()
                                     .placement(
-                                            cluster.addresses(),
+                                            addresses,
                                             moves -> output.progress("moves in progress: " + moves
                                                     + (isFirst.getAndSet(false)
                                                             ? ". If this number stops falling, 'paxos status' names the groups that cannot move"
@@ -112,7 +120,14 @@ final class PlacementCommands {
         String change(Target target, PlacementChanges changes) throws IOException {
             String group = target.requireGroup("create");
             changes.create(type, group, hosts);
-            return "group " + PeerText.quoted(group) + " exists. If it existed before, it has kept its hosts";
+            List<Integer> actual = target.operator().listGroups(addresses()).groups().stream()
+                    .filter(info -> info.name().equals(group))
+                    .flatMap(info -> info.hosts().stream())
+                    .toList();
+            return "group " + PeerText.quoted(group) + " is on hosts " + actual
+                    + (Set.copyOf(actual).equals(Set.copyOf(hosts))
+                            ? ""
+                            : ", where it existed before. To move it, use 'members place'");
         }
     }
 

@@ -8,6 +8,7 @@ import dev.multipaxos.ranges.RangeStore;
 import dev.multipaxos.ranges.machine.DiskRanges;
 import dev.multipaxos.ranges.wire.GroupNames;
 import dev.multipaxos.rocksdb.RocksRecovery;
+import dev.multipaxos.runtime.state.checkpoint.StoreDirectory;
 import dev.multipaxos.sql.machine.SqlStateMachine;
 import dev.multipaxos.util.Directories;
 import dev.multipaxos.util.OwnerOnly;
@@ -17,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -43,6 +45,7 @@ final class RecoverableStores implements SurvivingStores, Closeable {
     private final Map<Replica, List<Path>> candidates = new HashMap<>();
     private final Map<Path, Replica> usable = new LinkedHashMap<>(); // One of the replicas that each directory serves.
     private final Map<Path, String> problems = new HashMap<>(); // The first problem of each directory.
+    private final Set<Path> withSaves = new HashSet<>(); // The given directories that have led to a save.
 
     RecoverableStores(List<Path> given) {
         this.given = given;
@@ -91,6 +94,24 @@ final class RecoverableStores implements SurvivingStores, Closeable {
         }
     }
 
+    /** A given directory may be the live data, the directory of its saves, or the parent of both. */
+    @Override
+    public Path locateSave(Path written) {
+        Path saves = Objects.requireNonNull(written.getParent());
+        for (Path option : given) {
+            Path directory = option.toAbsolutePath().normalize();
+            for (Path parent :
+                    List.of(StoreDirectory.savesOf(directory), directory, directory.resolve(saves.getFileName()))) {
+                Path save = parent.resolve(written.getFileName());
+                if (Files.isDirectory(save)) {
+                    withSaves.add(option);
+                    return save;
+                }
+            }
+        }
+        return written;
+    }
+
     /** {@return a message in which each temporary copy is replaced by the store that was copied} */
     String withOriginalPaths(String message) {
         String text = message;
@@ -106,7 +127,7 @@ final class RecoverableStores implements SurvivingStores, Closeable {
                 + (replica.type().isEmpty() ? "node " : "host ") + replica.node() + " in " + directory));
         for (Path option : options) {
             Path directory = option.toRealPath();
-            if (!usable.containsKey(directory)) {
+            if (!usable.containsKey(directory) && !withSaves.contains(option)) {
                 output.progress("WARNING: --store " + option + " is not used: "
                         + problems.getOrDefault(
                                 directory, "it has no store of these survivors, or none that is needed"));

@@ -1,13 +1,21 @@
 package dev.multipaxos.tools;
 
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.state.checkpoint.SavedSnapshots;
+import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.inspect.DirectoryVisitor;
 import dev.multipaxos.wire.BootstrapConfig;
 import dev.multipaxos.wire.BootstrapConfigCodec;
 import dev.multipaxos.wire.WireException;
 import dev.multipaxos.wire.stored.PeerStorageRecord;
+import dev.multipaxos.wire.stored.SaveRecord;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -84,6 +92,7 @@ final class Summary implements DirectoryVisitor {
     private final List<Segment> segments = new ArrayList<>();
     private final SortedMap<Integer, Group> groups = new TreeMap<>();
     private final List<Snapshot> snapshots = new ArrayList<>();
+    private final Map<Snapshot, SaveRecord> saves = new LinkedHashMap<>();
     private final List<Other> others = new ArrayList<>();
     private final SortedMap<String, List<String>> keys = new TreeMap<>();
     private final List<Damage> damage = new ArrayList<>();
@@ -183,6 +192,44 @@ final class Summary implements DirectoryVisitor {
     @Override
     public void snapshot(String file, int group, long slot, long bytes) {
         snapshots.add(new Snapshot(file, group, slot, bytes));
+    }
+
+    @Override
+    public void smallSnapshot(Bytes content) {
+        int magic = SaveRecord.MAGIC.length();
+        if (content.length() >= magic && content.slice(0, magic).equals(SaveRecord.MAGIC)) {
+            try {
+                saves.put(snapshots.getLast(), SaveRecord.read(new ByteArrayInputStream(content.toArray())));
+            } catch (IOException e) {
+                damage(snapshots.getLast().file(), 0, "the record of a save is intact but cannot be decoded: " + e);
+            }
+        }
+    }
+
+    /** {@return the record of the saved directory that a snapshot stands for; null for an ordinary snapshot} */
+    @Nullable
+    SaveRecord save(Snapshot snapshot) {
+        return saves.get(snapshot);
+    }
+
+    /** Reads the saves that a start may load. A crash can leave the record of an older one, whose files are deleted. */
+    void verifySaves() {
+        Map<Integer, Long> verifiedSlots = new HashMap<>();
+        Map<Integer, Long> lastSlots = new HashMap<>();
+        for (Snapshot snapshot : snapshots) {
+            verifiedSlots.merge(snapshot.group(), snapshot.file().endsWith(".trial") ? 0 : snapshot.slot(), Math::max);
+            lastSlots.merge(snapshot.group(), snapshot.slot(), Math::max);
+        }
+        saves.forEach((snapshot, record) -> {
+            Long slot = snapshot.slot();
+            if (slot.equals(verifiedSlots.get(snapshot.group())) || slot.equals(lastSlots.get(snapshot.group()))) {
+                try {
+                    SavedSnapshots.verify(snapshot.group(), slot, record);
+                } catch (StorageException e) {
+                    damage(snapshot.file(), 0, String.valueOf(e.getMessage()));
+                }
+            }
+        });
     }
 
     @Override

@@ -45,6 +45,7 @@ final class VerifyCommand extends DirectoryCommand {
     int run(PrintWriter out) throws IOException {
         Summary summary = new Summary();
         visit(summary);
+        summary.verifySaves();
         boolean whole = summary.damage().isEmpty();
         if (output().isJson()) {
             output().json(json -> {

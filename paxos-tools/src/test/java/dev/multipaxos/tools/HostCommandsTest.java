@@ -259,8 +259,10 @@ class HostCommandsTest {
     void a_group_is_created_on_named_hosts_and_moved_to_others() {
         startHosts();
         succeed("members", "create", "3", "1", "--group", "a", "--type", "counter");
+        assertThat(succeed("members", "create", "2", "--group", "a", "--type", "counter"))
+                .contains("is on hosts [1, 3], where it existed before");
         assertThat(eventually("status", "--groups")).contains("placed on [1, 3]");
-        assertFails(1, "it has the placed groups \"a\"", "members", "retire", "3");
+        assertFails(1, "it has the placed groups [\"a\"]", "members", "retire", "3");
 
         assertThat(succeed("members", "place", "2,1", "--group", "a")).contains("is placed on hosts [1, 2]");
         assertThat(hosts.get(2).group(COUNTER, "a").hosts().join()).containsExactly(1, 2);

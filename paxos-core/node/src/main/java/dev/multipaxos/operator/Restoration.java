@@ -346,7 +346,10 @@ public final class Restoration implements AutoCloseable {
      * that was not needed.
      */
     public List<String> warnings() {
-        return plan.warnings();
+        return plan instanceof HostRestore hosts
+                ? Stream.concat(hosts.mergedReplicas(hostMapping).stream(), plan.warnings().stream())
+                        .toList()
+                : plan.warnings();
     }
 
     /**

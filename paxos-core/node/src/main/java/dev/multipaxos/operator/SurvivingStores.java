@@ -50,4 +50,15 @@ public interface SurvivingStores {
      * @param problem why the store is not usable for this replica; empty if it is usable
      */
     default void checked(Replica replica, int index, String problem) {}
+
+    /**
+     * Finds a save of a {@link dev.multipaxos.DirectoryStateMachine} whose directories were moved or copied. The
+     * restoration verifies the save, and needs no state machine for it.
+     *
+     * @param written where the survivor wrote the save; no other save has the same file name
+     * @return where the save is now; by default where it was written
+     */
+    default Path locateSave(Path written) {
+        return written;
+    }
 }

@@ -118,6 +118,14 @@ public interface DirectoryVisitor {
     default void snapshot(String file, int group, long slot, long bytes) {}
 
     /**
+     * Visits the content of the snapshot that was just visited, if it is intact, has at most 8 MiB, and can be
+     * decrypted.
+     *
+     * @param content all bytes of the snapshot
+     */
+    default void smallSnapshot(Bytes content) {}
+
+    /**
      * Visits a file of any other kind.
      *
      * @param file the file name

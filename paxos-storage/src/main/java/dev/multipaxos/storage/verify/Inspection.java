@@ -71,7 +71,7 @@ public final class Inspection {
         for (String name : names) {
             SnapshotName snapshot = SnapshotName.parse(name);
             if (snapshot != null && identityFile != null) {
-                new SnapshotInspection(disk, identityFile.cluster(), visitor).check(snapshot);
+                new SnapshotInspection(disk, keys, identityFile.cluster(), visitor).check(snapshot);
             } else if (!reported.contains(name)) {
                 try (DiskFile file = disk.open(name, false)) {
                     visitor.other(name, file.size());

@@ -1,5 +1,6 @@
 package dev.multipaxos.storage.verify;
 
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.crypto.Encryption;
 import dev.multipaxos.storage.crypto.Keyring;
@@ -13,11 +14,15 @@ import java.nio.ByteBuffer;
 
 /** Verifies every byte of a snapshot without modifying it. */
 final class SnapshotInspection {
+    private static final int SMALL_BYTES_MAX = 8 << 20;
+
     private final Disk disk;
+    private final Keyring keys;
     private final long cluster;
     private final DirectoryVisitor visitor;
 
-    SnapshotInspection(Disk disk, long cluster, DirectoryVisitor visitor) {
+    SnapshotInspection(Disk disk, Keyring keys, long cluster, DirectoryVisitor visitor) {
+        this.keys = keys;
         this.disk = disk;
         this.cluster = cluster;
         this.visitor = visitor;
@@ -44,7 +49,27 @@ final class SnapshotInspection {
                 visitor.encrypted(name.file(), how.keyId());
             }
             checkChunks(layout, name.file(), file, bytes);
+            if (bytes <= SMALL_BYTES_MAX && (how == null || keys.has(how))) {
+                visitContent(
+                        how == null ? layout : new SnapshotLayout(cluster, name, keys, how), name.file(), file, (int)
+                                bytes);
+            }
         }
+    }
+
+    private void visitContent(SnapshotLayout layout, String name, DiskFile file, int bytes) throws IOException {
+        byte[] content = new byte[bytes];
+        ByteBuffer chunk = SnapshotLayout.chunkBuffer();
+        for (int offset = 0; offset < bytes; offset += SnapshotLayout.CHUNK_BYTES) {
+            int number = offset / SnapshotLayout.CHUNK_BYTES;
+            int length = Math.min(SnapshotLayout.CHUNK_BYTES, bytes - offset);
+            if (!layout.fetch(file, number, length, chunk, disk.describe(name))
+                    || !layout.decrypt(number, length, chunk)) {
+                return;
+            }
+            chunk.get(0, content, offset, length);
+        }
+        visitor.smallSnapshot(Bytes.wrap(content));
     }
 
     private void checkChunks(SnapshotLayout layout, String name, DiskFile file, long bytes) throws IOException {

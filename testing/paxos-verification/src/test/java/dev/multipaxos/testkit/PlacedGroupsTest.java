@@ -253,11 +253,28 @@ class PlacedGroupsTest {
 
         create(1, "existing", 3).join().setHosts(List.of(1, 2, 4)).join();
         assertThat(sum(4, "existing")).isEqualTo(1000);
+        Cluster.await(() -> !Files.exists(live(3, "existing")));
         assertThatThrownBy(() -> create(3, "other", 3).join().propose(1L).join())
                 .hasStackTraceContaining("hasExistingData()");
         host(3).remove("other").join();
         stopAll();
         assertThat(undeclared).hasContent("7");
+        assertThat(live(3, "existing.paxos-saved/existing-data/active")).hasContent("1000");
+    }
+
+    @Test
+    void a_directory_that_another_group_would_delete_is_refused() {
+        ids = List.of(1);
+        startAll();
+        create(1, "a", 1).join().propose(1L).join();
+
+        assertThatThrownBy(
+                        () -> create(1, "b.paxos-saved", 1).join().propose(1L).join())
+                .hasStackTraceContaining("reserved for saves");
+        assertThatThrownBy(() -> create(1, "a/b", 1).join().propose(1L).join())
+                .hasStackTraceContaining("belongs to another replica");
+        assertThat(create(1, "c/a", 1).join().propose(1L).join()).isOne();
+        assertThat(create(1, "c/b", 1).join().propose(1L).join()).isOne();
     }
 
     @Test
@@ -298,7 +315,12 @@ class PlacedGroupsTest {
             try (Restoration restoration = Restoration.ofBackup(backup)) {
                 assertThatThrownBy(() -> restoration.restore(7, membership(), "new", storage(7)))
                         .hasMessageContainingAll("placed on the old hosts [3, 4]", "--map-hosts");
-                restoration.withHostMapping(Map.of(3, 9, 4, 7));
+                assertThat(restoration.withHostMapping(Map.of(3, 9, 4, 9)).warnings())
+                        .singleElement()
+                        .asString()
+                        .contains("group \"a\" has fewer replicas");
+                assertThat(restoration.withHostMapping(Map.of(3, 9, 4, 7)).warnings())
+                        .isEmpty();
                 for (int id : ids) {
                     restoration.restore(id, membership(), "new", storage(id));
                 }

@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -106,6 +107,20 @@ public final class HostRestore implements RestorePlan {
                     + ": give those hosts new ids with --map-hosts OLD=NEW,… (Restoration.withHostMapping)");
         }
         return problems;
+    }
+
+    /** {@return a warning if a mapping gives two hosts of a placed group the same id} */
+    public Optional<String> mergedReplicas(HostMapping mapping) {
+        List<Group> smaller = restored().stream()
+                .filter(group -> group.entry().isPlaced()
+                        && mapping.hostsOf(group.entry()).size()
+                                < group.entry().hosts().size())
+                .toList();
+        return smaller.stream()
+                .findFirst()
+                .map(first -> GroupNames.quote(first.report().name())
+                        + (smaller.size() == 1 ? " has" : " and " + (smaller.size() - 1) + " more have")
+                        + " fewer replicas than before, because the mapping merges hosts. Add others with setHosts");
     }
 
     /** {@return a problem for each old id of a mapping that is probably a typing mistake} */

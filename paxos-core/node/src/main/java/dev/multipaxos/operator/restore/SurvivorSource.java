@@ -147,7 +147,7 @@ public final class SurvivorSource implements RestoreSource {
             SurvivingStores stores)
             throws IOException {
         this.storage = storage;
-        this.snapshots = new SavedSnapshots(storage.snapshots());
+        this.snapshots = new SavedSnapshots(storage.snapshots(), stores::locateSave);
         this.whole = whole;
         this.bootstrapConfig = bootstrapConfig;
         this.node = replica.node();
@@ -259,7 +259,7 @@ public final class SurvivorSource implements RestoreSource {
         throw new IOException(
                 storage + " contains the log from slot " + (needed + 1)
                         + " but no snapshot of the earlier slots, and " + problem + damage
-                        + ". If the state is in a store, specify its directory (--store). A store other than RocksDB or SQL"
+                        + ". If the state is in a store or a save, specify its directory (--store). A store other than RocksDB or SQL"
                         + " needs its state machine: pass that to Restoration as SurvivingStores. Otherwise use another member or a backup");
     }
 

@@ -531,8 +531,8 @@ public final class CatalogMachine implements StateMachine<CatalogCommand, Catalo
         String cannot = "host " + from + " cannot be retired: ";
         if (!placed.isEmpty() && successor == 0) {
             return CatalogResult.refused(cannot + "it has the placed groups " + Catalog.names(placed)
-                    + ", which move only when they are told to. Give them other hosts with setHosts, and retire it"
-                    + " again");
+                    + ", which move only when they are told to. Give them other hosts with setHosts"
+                    + " (paxos members place), and retire it again");
         }
         for (GroupEntry group : placed) {
             List<Integer> hosts = PlacementPolicy.replaced(group.hosts(), from, successor).stream()

@@ -332,7 +332,9 @@ public final class GroupSurvey {
                 group.lostData().isEmpty()
                         ? "its replica is copying the log that the change feed retains"
                         : "its replica has lost " + group.lostData();
-            case GROUPS_LAGGING -> amount + " slots and " + group.lagSeconds() + " s behind";
+            case GROUPS_LAGGING ->
+                amount + " slots and " + group.lagSeconds() + " s behind"
+                        + (status.moving() ? "; it is moving, and a new replica lags until its copy is complete" : "");
             case GROUPS_UNDER_REPLICATED ->
                 Math.max(0, status.hosts().size() - amount) + " of "
                         + status.hosts().size() + " replicas are reachable"

@@ -99,7 +99,7 @@ final class OverdueTrim {
     void failed(Throwable why) {
         String text = why instanceof ApplicationFailure ? ApplicationFailure.describe(why) : why.toString();
         failure = "the last snapshot failed (" + PeerText.oneLine(text)
-                + "). Correct `snapshot` or `writeTo`, or make room for the snapshot; it is retried automatically";
+                + "). Correct `snapshot`, `writeTo` or `save`, or make room for the snapshot; it is retried automatically";
     }
 
     void succeeded() {

@@ -54,12 +54,12 @@ public class SavedSnapshots implements SnapshotStore {
 
     private final UnaryOperator<Path> locate;
 
-    /** Creates a store that looks for each save where it was written. */
-    public SavedSnapshots(SnapshotStore records) {
-        this(records, UnaryOperator.identity());
-    }
-
-    SavedSnapshots(SnapshotStore records, UnaryOperator<Path> locate) {
+    /**
+     * Creates a store.
+     *
+     * @param locate returns the directory of a save, given where it was written
+     */
+    public SavedSnapshots(SnapshotStore records, UnaryOperator<Path> locate) {
         this.records = records;
         this.locate = locate;
     }
@@ -104,7 +104,7 @@ public class SavedSnapshots implements SnapshotStore {
         if (record == null) {
             return null;
         }
-        Save found = find(stored, record);
+        Save found = find(stored, record, directoryOf(record));
         saves.add(found);
         return found;
     }
@@ -129,8 +129,16 @@ public class SavedSnapshots implements SnapshotStore {
         return locate.apply(Path.of(record.directory()));
     }
 
-    private Save find(Id stored, SaveRecord record) throws StorageException {
-        CheckpointLayout layout = new CheckpointLayout(directoryOf(record));
+    /** Reads all of a save where it was written, and throws if it differs from its record. */
+    public static void verify(int group, long slot, SaveRecord record) throws StorageException {
+        Save save = find(new Id(group, slot, 0, 0), record, Path.of(record.directory()));
+        try (Reader reader = save.snapshot.open(() -> {})) {
+            SnapshotStore.verify(reader);
+        }
+    }
+
+    private static Save find(Id stored, SaveRecord record, Path directory) throws StorageException {
+        CheckpointLayout layout = new CheckpointLayout(directory);
         try {
             SnapshotHead head = SnapshotHead.parse(layout.head());
             if (head != null

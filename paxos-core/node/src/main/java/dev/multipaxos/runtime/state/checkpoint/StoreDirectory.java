@@ -16,7 +16,7 @@ import java.util.Objects;
 public final class StoreDirectory {
     static final String LOADING = "loading";
 
-    private static final String SUFFIX = ".paxos-saved";
+    static final String SUFFIX = ".paxos-saved";
 
     private final DirectoryStateMachine<?, ?> machine;
     private final Path live;
@@ -37,7 +37,8 @@ public final class StoreDirectory {
         return savesOf(live);
     }
 
-    static Path savesOf(Path live) {
+    /** {@return the directory of the saves that belong to a directory of live data} */
+    public static Path savesOf(Path live) {
         return live.resolveSibling(live.getFileName() + SUFFIX);
     }
 

@@ -50,12 +50,15 @@ public record StoreOwner(long storageId, int store) {
         Path live = directory.live();
         StoreOwner other = of(live);
         String toImport = "To make its data the initial state of a new group, ";
+        checkIsOutermost(live);
         if (other == null && !hasExistingData && !Directories.files(live).isEmpty()) {
             throw foreign(
                     live,
-                    "has files that did not come from this member, and `load` would replace them. " + toImport
-                            + "return true from hasExistingData(). Otherwise move the files away. If the state machine"
-                            + " creates them itself, open its engine in `load`");
+                    "has files that `load` would replace, but " + directory.saves()
+                            + " does not show that they are this"
+                            + " replica's. If the saves were lost and other members have the state, move the files away"
+                            + " and restart. If the state machine creates them itself, open its engine in `load`. "
+                            + toImport + "return true from hasExistingData()");
         } else if (other != null && other.storageId == storageId && isInUse.test(other.store)) {
             throw foreign(live, "belongs to another group of this host: give each group its own storeDirectory()");
         } else if (other != null && (other.storageId != storageId || hasExistingData)) {
@@ -72,6 +75,23 @@ public record StoreOwner(long storageId, int store) {
                     live,
                     "is on another volume than " + directory.saves() + ", where its saves would be kept. Use a"
                             + " subdirectory of that volume as storeDirectory()");
+        }
+    }
+
+    /** A directory inside that of another replica would be replaced or deleted with it. */
+    private static void checkIsOutermost(Path live) throws IOException {
+        for (Path outer = live; outer != null; outer = outer.getParent()) {
+            if (String.valueOf(outer.getFileName()).endsWith(StoreDirectory.SUFFIX)) {
+                throw foreign(
+                        live,
+                        "cannot be used, because names that end with " + StoreDirectory.SUFFIX
+                                + " are reserved for saves");
+            } else if (!outer.equals(live) && Files.isDirectory(StoreDirectory.savesOf(outer)) && of(outer) != null) {
+                throw foreign(
+                        live,
+                        "is inside " + outer
+                                + ", which belongs to another replica: give each its own storeDirectory()");
+            }
         }
     }
 
@@ -96,19 +116,20 @@ public record StoreOwner(long storageId, int store) {
         Directories.sync(directory.saves());
     }
 
-    /** Deletes a directory of live data and its saves, if they belong to this replica. */
+    /** Deletes a directory of live data and its saves, if they belong to this replica. Original data stays. */
     public void delete(Path live) throws IOException {
         if (equals(of(live))) {
             Path saves = StoreDirectory.savesOf(live);
             List<Path> entries = Directories.list(saves);
             Directories.delete(live);
             for (Path entry : entries) {
-                if (!entry.endsWith(name())) { // The marker goes last, so that a crash leaves a known leftover.
+                if (!entry.endsWith(name()) && !entry.endsWith(EXISTING_DATA)) {
                     Directories.delete(entry);
                 }
             }
             Directories.sync(saves.resolve(".."));
-            Directories.delete(saves);
+            // The marker goes last, so that a crash leaves a known leftover.
+            Directories.delete(Files.exists(saves.resolve(EXISTING_DATA)) ? saves.resolve(name()) : saves);
         }
     }
 }
