@@ -24,8 +24,12 @@ import dev.multipaxos.storage.StorageKeys;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.util.Directories;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -235,6 +239,26 @@ class DirectoryStateMachineTest {
         Cluster.await(
                 () -> node.status().snapshot().slot() == node.status().log().executedSlot()); // by a retry
         assertThat(sumAfterRestart(new SegmentSum(live(1)))).isEqualTo(2);
+    }
+
+    @Test
+    void a_save_with_a_corrupt_file_is_not_replaced_by_one_that_links_the_same_file() throws IOException {
+        PaxosNode<Long, Long> node = start(new SegmentSum(live(1)));
+        add(node, 4);
+        node.snapshot().join();
+        Path shared = live(1).resolve("sealed-4");
+        FileTime written = Files.getLastModifiedTime(shared);
+        Files.setLastModifiedTime(Files.writeString(shared, "9", StandardOpenOption.WRITE), written);
+        try (Operator operator = Operator.start(NettyTransport.tcp())) {
+            Operator impatient = operator.withTimeouts(Duration.ofSeconds(1), Duration.ofSeconds(1));
+            assertThatThrownBy(() -> impatient.backUp(address(1), OutputStream.nullOutputStream()))
+                    .hasMessageContaining("has changed since it was hashed");
+        }
+        add(node, 1);
+
+        assertThatThrownBy(() -> node.snapshot().join()).hasMessageContaining("The disk may have corrupted it");
+        Files.writeString(shared, "1", StandardOpenOption.WRITE);
+        assertThat(sumAfterRestart(new SegmentSum(live(1)))).isEqualTo(5);
     }
 
     @Test

@@ -278,6 +278,47 @@ class PlacedGroupsTest {
     }
 
     @Test
+    void a_second_import_keeps_the_originals_of_the_first() throws IOException {
+        ids = List.of(1);
+        startAll();
+        for (String rows : List.of("1000", "2000")) {
+            Files.writeString(Files.createDirectories(live(1, "existing")).resolve(SegmentSum.ACTIVE), rows + "\n");
+            assertThat(create(1, "existing", 1).join().propose(0L).join()).hasToString(rows);
+            host(1).remove("existing").join();
+            Cluster.await(() -> !Files.exists(live(1, "existing")));
+        }
+
+        assertThat(live(1, "existing.paxos-saved/existing-data/active")).hasContent("1000");
+        assertThat(live(1, "existing.paxos-saved/existing-data-2/active")).hasContent("2000");
+    }
+
+    @Test
+    void a_refused_retirement_does_not_remove_the_host_for_one_that_waits() {
+        ids = List.of(1, 2, 3);
+        List<String> first = addresses();
+        for (int i = 0; i < 3; i++) {
+            start(i + 1, PaxosHost.builder().cluster("sums", first, first.get(i)));
+        }
+        Cluster.await(() -> ids.stream().allMatch(i -> host(i).status().health().isReady()));
+        List<Integer> all = host(1).status().hosts();
+        create(1, "a", all.toArray(Integer[]::new)).join().propose(5L).join();
+        int lost = host(3).status().host();
+        stop(3);
+        ids = List.of(1, 2, 3, 4);
+        start(4, PaxosHost.builder().cluster("sums", addresses(), addresses().get(3)));
+        Cluster.await(() ->
+                host(4).status().host() != 0 && !host(4).status().inTouch().isEmpty());
+
+        assertThatThrownBy(() -> host(1).retire(lost).join()).hasMessageContaining("placed groups");
+        assertThat(host(1).status().hosts()).contains(lost);
+
+        group(1, "a").setHosts(all.stream().filter(id -> id != lost).toList()).join();
+        host(1).retire(lost).join();
+        group(1, "a").setHosts(List.of(host(4).status().host())).join();
+        assertThat(sum(4, "a")).isEqualTo(5);
+    }
+
+    @Test
     void a_host_that_replaces_another_inherits_its_placed_groups() throws IOException {
         ids = List.of(1, 2, 3);
         String address = addresses().get(2);

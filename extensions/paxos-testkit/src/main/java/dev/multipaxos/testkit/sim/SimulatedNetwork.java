@@ -562,8 +562,12 @@ final class SimulatedNetwork {
     }
 
     private void carry(Flight flight, long due) {
-        // A digest holds a fingerprint of the class path, which must stay out of the trace hash.
-        int traced = flight.parcel.content() instanceof ControlMessage.ReplicaDigest ? 0 : flight.crc;
+        // Digests and snapshots hold a fingerprint of the class path, which must stay out of the trace hash.
+        Object content = flight.parcel.content();
+        int traced =
+                content instanceof ControlMessage.ReplicaDigest || content instanceof ControlMessage.SnapshotMessage
+                        ? 0
+                        : flight.crc;
         simulation.at(
                 due,
                 Event.Kind.MESSAGE,

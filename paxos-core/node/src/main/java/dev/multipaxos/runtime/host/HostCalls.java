@@ -262,10 +262,10 @@ public final class HostCalls {
             GroupEntry entry = catalog.group(id);
             GroupEntry atFailure = failed.get();
             if (atFailure != null && atFailure.awaitsFailedReplica()) {
-                throw moveFailed(atFailure);
+                throw moveFailed(atFailure, false);
             } else if (atFailure != null) { // A retry gets a new replica only after the cancellation is complete.
                 return await(() -> !isMoving(id), deadlineNanos(host.timing().callDeadline()))
-                        .thenCompose(isBack -> CompletableFuture.failedFuture(moveFailed(atFailure)));
+                        .thenCompose(isBack -> CompletableFuture.failedFuture(moveFailed(atFailure, isBack)));
             } else if (entry != null && !entry.ending() && !isAsRequested.test(entry)) {
                 throw new PaxosException.NotExecuted("the change of group \"" + name + "\" was cancelled or replaced"
                         + " by a later one; the group is on hosts " + entry.hosts());
@@ -274,13 +274,17 @@ public final class HostCalls {
         });
     }
 
-    private static PaxosException moveFailed(GroupEntry entry) {
+    private static PaxosException moveFailed(GroupEntry entry, boolean isBack) {
         String failed = "the move of group " + PeerText.quoted(entry.name()) + " has failed, because "
                 + entry.failure().describe();
-        return entry.awaitsFailedReplica()
-                ? new PaxosException.OutcomeUnknown(failed + ". The move continues when that host restarts; or move the"
-                        + " replica on to another host")
-                : new PaxosException.NotExecuted(failed + ". The group stays on hosts " + entry.hosts());
+        if (entry.awaitsFailedReplica()) {
+            return new PaxosException.OutcomeUnknown(
+                    failed + ". The move continues when that host restarts; or move the replica on to another host");
+        }
+        return isBack
+                ? new PaxosException.NotExecuted(failed + ". The group stays on hosts " + entry.hosts())
+                : new PaxosException.OutcomeUnknown(failed + ". The group is returning to hosts " + entry.hosts()
+                        + ". If it has no majority without that replica, it waits until that host restarts");
     }
 
     /** Waits for the moves of many groups, and fails if a new replica of one of the selected groups stops. */
@@ -294,7 +298,8 @@ public final class HostCalls {
         return until(moves, hasEnded, MOVE_DEADLINE, unfinished).thenApply(ignored -> {
             GroupEntry entry = failed.get();
             if (entry != null) {
-                throw new PaxosException.OutcomeUnknown(moveFailed(entry).getMessage() + ". The other moves continue");
+                throw new PaxosException.OutcomeUnknown(
+                        moveFailed(entry, false).getMessage() + ". The other moves continue");
             }
             return moves;
         });
@@ -359,7 +364,12 @@ public final class HostCalls {
         Set<Integer> connected = host.catalogNode().gate().connected();
         boolean hasSuccessor = automaticMembership().join() != null && !hosts().containsAll(connected);
         connected.add(host.self());
+        HostEntry entry = catalog.host(lost);
+        boolean isRefused = entry != null
+                && entry.successor() == 0
+                && !catalog.placedOn(lost).isEmpty();
         if (!hasSuccessor
+                || isRefused
                 || connected.contains(lost)
                 || !hosts().contains(lost)
                 || !loop.catalog()

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -33,7 +34,16 @@ class HostSimulationTest {
 
     @Test
     void a_few_groups_recover_from_the_faults_of_each_seed() {
-        assertThat(run(FEW_GROUPS, SEEDS, MILLIS).missing())
+        Coverage coverage = run(FEW_GROUPS, SEEDS, MILLIS);
+        long placing = LongStream.iterate(-1, seed -> seed - 1)
+                .filter(Swarm::placesGroups)
+                .findFirst()
+                .orElseThrow();
+        coverage.add(new Simulation(placing, SimulationConfig.parse("nodes=5,groups=2,faults=none,force=MOVE_GROUP"))
+                .run(MILLIS)
+                .coverage());
+
+        assertThat(coverage.missing())
                 .as("coverage points that were never hit")
                 .containsExactly(Situation.MANY_GROUPS_BUSY.name());
     }

@@ -25,6 +25,8 @@ final class DirectoryStart {
     static void claim(SaveStore saves) throws StorageException {
         try {
             saves.claim();
+        } catch (StorageException e) {
+            throw e;
         } catch (IOException e) {
             throw new StorageException(
                     StorageException.Code.IO_FAILED,

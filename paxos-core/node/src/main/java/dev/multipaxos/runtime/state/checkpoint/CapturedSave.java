@@ -4,6 +4,7 @@ import dev.multipaxos.DirectoryStateMachine;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.util.ApplicationFailure;
+import dev.multipaxos.util.Directories;
 import dev.multipaxos.util.FileErrors;
 import dev.multipaxos.util.OwnerOnly;
 import java.io.IOException;
@@ -25,8 +26,8 @@ public final class CapturedSave implements Snapshot, AutoCloseable {
         Path saves = new StoreDirectory(machine).saves();
         CheckpointLayout layout;
         try {
-            layout = new CheckpointLayout(
-                    OwnerOnly.createTempDirectory(OwnerOnly.createDirectories(saves), CapturedCheckpoint.PREFIX));
+            Directories.create(saves);
+            layout = new CheckpointLayout(OwnerOnly.createTempDirectory(saves, CapturedCheckpoint.PREFIX));
         } catch (IOException e) {
             throw new UncheckedIOException("no directory can be created in " + saves + ": " + FileErrors.explain(e), e);
         }
@@ -49,7 +50,8 @@ public final class CapturedSave implements Snapshot, AutoCloseable {
 
     @Override
     public void writeTo(OutputStream out) throws IOException {
-        layout.writeTo(out, SavedFiles.scan(layout.files(), null, () -> false).manifest());
+        layout.writeTo(
+                out, SavedFiles.scan(layout.files(), null, false, () -> false).manifest());
     }
 
     /** Deletes the directory. A save that was published has another name by now, and stays. */

@@ -9,6 +9,7 @@ import dev.multipaxos.wire.stored.CheckpointManifest;
 import dev.multipaxos.wire.stored.CheckpointManifest.Item;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,7 +69,9 @@ record CheckpointLayout(Path root) {
     void writeTo(OutputStream out, CheckpointManifest manifest) throws IOException {
         manifest.writeTo(out);
         for (Item file : manifest.files()) {
-            Files.copy(file(file), out);
+            try (InputStream in = Files.newInputStream(file(file))) {
+                in.transferTo(out);
+            }
         }
         out.write(CheckpointManifest.TRAILER.toArray());
     }

@@ -39,6 +39,11 @@ public final class SaveStore extends SavedSnapshots implements DirectoryStore, S
     /** A host checks all its groups once a second, so each check looks at only a few files. */
     private static final int CHECKED_FILES = 16;
 
+    private static final Object CLAIMS = new Object();
+
+    /** The inputs of a check that has found a directory which this replica does not own yet. */
+    private record Checked(boolean hasExistingData, IntPredicate isInUse) {}
+
     private final DirectoryStateMachine<?, ?> machine;
     private final StoreDirectory directory;
     private final StoreOwner owner;
@@ -48,6 +53,8 @@ public final class SaveStore extends SavedSnapshots implements DirectoryStore, S
     private final Set<Path> obsolete = new HashSet<>(); // guarded by this
     private volatile Set<Path> needed = Set.of(); // The saves that a restart may use; empty until that is known.
     private volatile Runnable wake = () -> {};
+    private volatile boolean isClaimed;
+    private @Nullable Checked checked; // Only the start uses this.
 
     /**
      * Creates the store, without changing any file.
@@ -90,12 +97,20 @@ public final class SaveStore extends SavedSnapshots implements DirectoryStore, S
             InterruptFlag.clear();
         }
         owner.checkMayClaim(directory, hasExistingData, isInUse);
+        checked = new Checked(hasExistingData, isInUse);
         return hasExistingData;
     }
 
     /** Takes the live data, which may be replaced from now on, and deletes the unfinished saves of an earlier run. */
     public void claim() throws IOException {
-        owner.claim(directory);
+        Checked before = checked;
+        if (before != null) {
+            synchronized (CLAIMS) { // Another replica may have taken the directory since the check.
+                owner.checkMayClaim(directory, before.hasExistingData(), before.isInUse());
+                owner.claim(directory);
+            }
+        }
+        isClaimed = true;
         for (Path entry : Directories.list(directory.saves())) {
             if (String.valueOf(entry.getFileName()).startsWith(CapturedCheckpoint.PREFIX)) {
                 new CheckpointLayout(entry).delete();
@@ -106,7 +121,9 @@ public final class SaveStore extends SavedSnapshots implements DirectoryStore, S
     /** Links the files of the existing data, so that they outlive a mistake in {@code save} or {@code load}. */
     public Path keepExistingData() throws IOException {
         Path kept = directory.saves().resolve(StoreOwner.EXISTING_DATA);
-        Directories.delete(kept);
+        for (int number = 2; Files.exists(kept); number++) { // The earlier one may be the only copy of other data.
+            kept = kept.resolveSibling(StoreOwner.EXISTING_DATA + "-" + number);
+        }
         Directories.create(directory.saves());
         StoreDirectory.link(directory.live(), OwnerOnly.createDirectory(kept));
         for (Path subdirectory : Directories.directories(kept)) {
@@ -128,13 +145,13 @@ public final class SaveStore extends SavedSnapshots implements DirectoryStore, S
             long slot, CapturedSave save, Snapshot libraryState, boolean isUnverified, BooleanSupplier isAbandoned)
             throws IOException {
         Save previous = saves.isEmpty() ? null : saves.getLast();
-        SavedFiles files =
-                SavedFiles.scan(save.layout().files(), previous == null ? null : previous.files, isAbandoned);
+        SavedFiles files = SavedFiles.scan(
+                save.layout().files(),
+                previous == null ? null : previous.files,
+                previous != null && previous.snapshot.isDamaged(),
+                isAbandoned);
         save.layout().writeHead(libraryState, files.manifest());
         files.sync();
-        if (previous != null) {
-            owner.claim(directory); // Another program may have deleted the record of the owner with the saves.
-        }
         return commit(slot, save.layout(), files, isUnverified).snapshot.id();
     }
 
@@ -158,6 +175,10 @@ public final class SaveStore extends SavedSnapshots implements DirectoryStore, S
     /** The lock covers the whole change, so that no directory looks obsolete between its rename and its record. */
     private synchronized Save commit(long slot, CheckpointLayout written, SavedFiles files, boolean isUnverified)
             throws IOException {
+        if (isClaimed) { // Another program may have deleted all saves, so that their directory is new.
+            owner.claim(directory);
+            Directories.sync(directory.saves().resolve(".."));
+        }
         Directories.sync(written.head());
         Directories.sync(written.root());
         String name = PREFIX + slot + "-"

@@ -52,9 +52,11 @@ record SavedFiles(
     /**
      * Lists and hashes a new save.
      *
+     * @param isCorrupt whether a file of the previous save is known to differ from its hash, so that all must be read
      * @throws IOException if it cannot reach another member as it is, or if it links a file that has changed
      */
-    static SavedFiles scan(Path root, @Nullable SavedFiles previous, BooleanSupplier isAbandoned) throws IOException {
+    static SavedFiles scan(Path root, @Nullable SavedFiles previous, boolean isCorrupt, BooleanSupplier isAbandoned)
+            throws IOException {
         if (!Files.isDirectory(root, LinkOption.NOFOLLOW_LINKS)) {
             throw invalid("`save` has deleted or replaced the directory " + root);
         }
@@ -75,7 +77,7 @@ record SavedFiles(
             modified.add(found.lastModifiedTime());
             int index = indexes.getOrDefault(name, -1);
             SavedFiles sharing = previous != null && index >= 0 && previous.shares(name, file) ? previous : null;
-            if (sharing != null && sharing.isUntouched(index, found)) {
+            if (sharing != null && !isCorrupt && sharing.isUntouched(index, found)) {
                 items.add(sharing.manifest.files().get(index));
                 checksums.add(sharing.checksums.get(index));
                 continue;
@@ -86,7 +88,10 @@ record SavedFiles(
             unsynced.add(file);
             if (sharing != null
                     && !items.getLast().equals(sharing.manifest.files().get(index))) {
-                throw invalid("`save` has linked " + name + ", which has changed since the last save. " + RULE);
+                throw invalid("`save` has linked " + name + ", which has changed since the last save. "
+                        + (sharing.isUntouched(index, found)
+                                ? "The disk may have corrupted it, so rebuild this replica from the others"
+                                : RULE));
             }
         }
         List<String> directories = new ArrayList<>();

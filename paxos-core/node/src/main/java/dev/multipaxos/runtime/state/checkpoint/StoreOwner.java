@@ -122,14 +122,17 @@ public record StoreOwner(long storageId, int store) {
             Path saves = StoreDirectory.savesOf(live);
             List<Path> entries = Directories.list(saves);
             Directories.delete(live);
+            boolean hasOriginals = false;
             for (Path entry : entries) {
-                if (!entry.endsWith(name()) && !entry.endsWith(EXISTING_DATA)) {
+                if (String.valueOf(entry.getFileName()).startsWith(EXISTING_DATA)) {
+                    hasOriginals = true;
+                } else if (!entry.endsWith(name())) {
                     Directories.delete(entry);
                 }
             }
             Directories.sync(saves.resolve(".."));
             // The marker goes last, so that a crash leaves a known leftover.
-            Directories.delete(Files.exists(saves.resolve(EXISTING_DATA)) ? saves.resolve(name()) : saves);
+            Directories.delete(hasOriginals ? saves.resolve(name()) : saves);
         }
     }
 }
