@@ -89,7 +89,8 @@ class ExactCommandsUpgradeIT {
         cluster.stop(3);
         cluster.start(3, release);
         assertThat(cluster.member(3).awaitExit()).isNotZero();
-        assertThat(cluster.log(3)).contains("level 14: start it with the library of the other members");
+        assertThat(cluster.log(3)) // The catalog of hosts has a level of its own.
+                .contains("level " + (isHost ? 15 : 14) + ": start it with the library of the other members");
         cluster.start(3, today);
         assertThat(ask(3, "total")).isEqualTo("200");
 

@@ -92,6 +92,7 @@ class PlacedGroupsSearchTest {
             recovery.heal();
             recovery.checkAllChoose(true);
             recovery.settle();
+            recovery.checkAllQuiescent();
             recovery.checkAllServe();
             checkRestore((taken.isCompletedExceptionally() ? backUp() : taken).join());
         }
