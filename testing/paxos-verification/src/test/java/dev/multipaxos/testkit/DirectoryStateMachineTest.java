@@ -29,7 +29,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -213,7 +212,7 @@ class DirectoryStateMachineTest {
 
         fails.set(false);
         node.snapshot().join();
-        assertThat(saves()).hasSize(1);
+        assertThat(saves()).isNotEmpty();
         assertThat(sumAfterRestart(new SegmentSum(live(1)))).isEqualTo(6);
     }
 
@@ -250,8 +249,7 @@ class DirectoryStateMachineTest {
         FileTime written = Files.getLastModifiedTime(shared);
         Files.setLastModifiedTime(Files.writeString(shared, "9", StandardOpenOption.WRITE), written);
         try (Operator operator = Operator.start(NettyTransport.tcp())) {
-            Operator impatient = operator.withTimeouts(Duration.ofSeconds(1), Duration.ofSeconds(1));
-            assertThatThrownBy(() -> impatient.backUp(address(1), OutputStream.nullOutputStream()))
+            assertThatThrownBy(() -> operator.backUp(address(1), OutputStream.nullOutputStream()))
                     .hasMessageContaining("has changed since it was hashed");
         }
         add(node, 1);

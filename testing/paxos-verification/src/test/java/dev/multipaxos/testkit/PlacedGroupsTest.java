@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.Codec;
 import dev.multipaxos.Consistency;
+import dev.multipaxos.GroupStatus;
 import dev.multipaxos.GroupType;
 import dev.multipaxos.HostListener;
 import dev.multipaxos.Membership;
@@ -198,14 +199,16 @@ class PlacedGroupsTest {
         startAll();
         var group = create(1, "a", 1, 2, 3).join();
         group.propose(1L).join();
-        long term = group.status().orElseThrow().term();
-        int next = group.status().orElseThrow().leader() % 3 + 1;
+        Cluster.await(() -> group.status().orElseThrow().leader() != 0);
+        GroupStatus before = group.status().orElseThrow();
+        int next = before.leader() % 3 + 1;
 
-        group.transferLeadership(next).join();
-        Cluster.await(() -> group.status().orElseThrow().term() > term);
-        String event =
-                ": a is led by " + next + " in " + group.status().orElseThrow().term();
-        Cluster.await(() -> events.containsAll(List.of(1 + event, 2 + event, 3 + event)));
+        group.prefer(next).join();
+        Cluster.await(() -> {
+            long term = group.status().orElseThrow().term();
+            String event = ": a is led by " + next + " in " + term;
+            return term > before.term() && events.containsAll(List.of(1 + event, 2 + event, 3 + event));
+        });
         assertThat(events).noneMatch(one -> one.startsWith("4: a is led"));
     }
 

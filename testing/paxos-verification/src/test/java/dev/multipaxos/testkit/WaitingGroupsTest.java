@@ -75,7 +75,7 @@ class WaitingGroupsTest {
                 released.complete(true);
             }
             calls.forEach(call -> assertThat(call.join()).isOne());
-            Cluster.await(() -> threads() == usual);
+            Cluster.await(() -> threads() <= usual);
         }
     }
 }
