@@ -78,7 +78,7 @@ public final class SnapshotShortcut implements Deadlines.Task {
      *
      * @return false if the part must be dropped. After the first request, the log pauses for up to a second, so that a
      *     small snapshot does not have to compete with it. The restore of any member's snapshot ends the pause.
-     *     There is none for a witness, which cannot take a snapshot
+     *     There is none for a witness, which cannot take a snapshot, or for the part that ends the catch-up
      */
     public boolean admits(int from, CatchUpReply reply, long nowNanos) {
         // A provider would have to copy its whole store, only to learn whether that copy is cheaper.
@@ -100,6 +100,7 @@ public final class SnapshotShortcut implements Deadlines.Task {
         }
         onDeadline(nowNanos);
         return !now.hasAsked
+                || reply.fromSlot() + reply.values().size() > now.endSlot
                 || now.hasDeclined
                 || isWitness.test(now.provider)
                 || snapshots.installedSlot() > now.startSlot

@@ -41,6 +41,13 @@ class SnapshotShortcutTest {
         assertThat(admits(1, SnapshotShortcut.PAUSE_NANOS_MAX)).isTrue();
     }
 
+    /** A new leader that lacks one large slot would otherwise stop its group for the whole pause. */
+    @Test
+    void the_part_that_ends_the_catch_up_is_not_dropped() {
+        assertThat(admits(999, 1)).isFalse();
+        assertThat(admits(1_000, 1)).isTrue();
+    }
+
     @Test
     void the_log_does_not_pause_for_a_witness_which_cannot_take_a_snapshot() {
         isWitness = true;
