@@ -186,7 +186,8 @@ final class PeerMessageDispatcher implements PeerFrames {
         } else if (!sources.admits(envelope.from(), message)) {
             refused.incrementAndGet();
         } else if (message instanceof Message.CatchUpReply part
-                && !shortcut.admits(envelope.from(), part, clock.nowNanos())) {
+                && !shortcut.admits(
+                        envelope.from(), part, parts.protocol().driver.replica().isLeader(), clock.nowNanos())) {
             return; // The request is repeated.
         } else if (!replacesFirstSlot(envelope.from(), message) && mayKeep(message)) {
             parts.peers().flow.receive(envelope.from(), envelope.storageId(), message, parts.protocol().driver);

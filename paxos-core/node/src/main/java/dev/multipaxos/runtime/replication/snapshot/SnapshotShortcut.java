@@ -76,13 +76,14 @@ public final class SnapshotShortcut implements Deadlines.Task {
     /**
      * Measures a part of the log.
      *
+     * @param leads whether this member leads. It then takes no shortcut, because the whole group would wait for it
      * @return false if the part must be dropped. After the first request, the log pauses for up to a second, so that a
      *     small snapshot does not have to compete with it. The restore of any member's snapshot ends the pause.
-     *     There is none for a witness, which cannot take a snapshot, or for the part that ends the catch-up
+     *     There is none for a witness, which cannot take a snapshot
      */
-    public boolean admits(int from, CatchUpReply reply, long nowNanos) {
+    public boolean admits(int from, CatchUpReply reply, boolean leads, long nowNanos) {
         // A provider would have to copy its whole store, only to learn whether that copy is cheaper.
-        if (reply.fromSlot() <= apply.executedUpTo() || apply.isDurable() || snapshots.distrustsRestore()) {
+        if (leads || reply.fromSlot() <= apply.executedUpTo() || apply.isDurable() || snapshots.distrustsRestore()) {
             return true;
         }
         CatchUp now = ongoing();
@@ -100,7 +101,6 @@ public final class SnapshotShortcut implements Deadlines.Task {
         }
         onDeadline(nowNanos);
         return !now.hasAsked
-                || reply.fromSlot() + reply.values().size() > now.endSlot
                 || now.hasDeclined
                 || isWitness.test(now.provider)
                 || snapshots.installedSlot() > now.startSlot

@@ -17,6 +17,7 @@ class SnapshotShortcutTest {
             new SnapshottingNode(new SnapshotsInMemory(), SnapshottingNode.RETENTION, SnapshottingNode.NEW);
     private final List<ControlMessage> sent = new ArrayList<>();
     private boolean isWitness;
+    private boolean leads;
     private final SnapshotShortcut shortcut = new SnapshotShortcut(
             node.apply,
             node.snapshots(),
@@ -26,7 +27,10 @@ class SnapshotShortcutTest {
 
     private boolean admits(long slot, long nowNanos) {
         return shortcut.admits(
-                2, new CatchUpReply(slot, List.of(new Value.Batch(0, Bytes.wrap(new byte[100]))), 1_000), nowNanos);
+                2,
+                new CatchUpReply(slot, List.of(new Value.Batch(0, Bytes.wrap(new byte[100]))), 1_000),
+                leads,
+                nowNanos);
     }
 
     @BeforeEach
@@ -41,11 +45,11 @@ class SnapshotShortcutTest {
         assertThat(admits(1, SnapshotShortcut.PAUSE_NANOS_MAX)).isTrue();
     }
 
-    /** A new leader that lacks one large slot would otherwise stop its group for the whole pause. */
     @Test
-    void the_part_that_ends_the_catch_up_is_not_dropped() {
-        assertThat(admits(999, 1)).isFalse();
-        assertThat(admits(1_000, 1)).isTrue();
+    void a_leader_does_not_drop_the_log_because_its_group_would_wait() {
+        leads = true;
+
+        assertThat(admits(1, 1)).isTrue();
     }
 
     @Test
