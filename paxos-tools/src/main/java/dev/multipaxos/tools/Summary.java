@@ -206,28 +206,19 @@ final class Summary implements DirectoryVisitor {
         }
     }
 
-    /** {@return the record of the saved directory that a snapshot stands for; null for an ordinary snapshot} */
+    /** {@return the record of the saved directory that a snapshot stands for; null if it is no current save} */
     @Nullable
     SaveRecord save(Snapshot snapshot) {
         return saves.get(snapshot);
     }
 
-    /** Reads the saves that a start may load. A crash can leave the record of an older one, whose files are deleted. */
+    /** Reads the saves that a start may load. */
     void verifySaves() {
-        Map<Integer, Long> verifiedSlots = new HashMap<>();
-        Map<Integer, Long> lastSlots = new HashMap<>();
-        for (Snapshot snapshot : snapshots) {
-            verifiedSlots.merge(snapshot.group(), snapshot.file().endsWith(".trial") ? 0 : snapshot.slot(), Math::max);
-            lastSlots.merge(snapshot.group(), snapshot.slot(), Math::max);
-        }
         saves.forEach((snapshot, record) -> {
-            Long slot = snapshot.slot();
-            if (slot.equals(verifiedSlots.get(snapshot.group())) || slot.equals(lastSlots.get(snapshot.group()))) {
-                try {
-                    SavedSnapshots.verify(snapshot.group(), slot, record);
-                } catch (StorageException e) {
-                    damage(snapshot.file(), 0, String.valueOf(e.getMessage()));
-                }
+            try {
+                SavedSnapshots.verify(snapshot.group(), snapshot.slot(), record);
+            } catch (StorageException e) {
+                damage(snapshot.file(), 0, String.valueOf(e.getMessage()));
             }
         });
     }

@@ -1,5 +1,7 @@
 package dev.multipaxos.tools;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import org.junit.jupiter.api.Test;
 import static dev.multipaxos.tools.CommandOutput.paxos;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -56,6 +58,9 @@ class SavedDirectoriesTest {
         @Override
         public void load(Path source) throws IOException {
             sum = Files.exists(source.resolve("sum")) ? Long.parseLong(Files.readString(source.resolve("sum"))) : 0;
+            if (sum == 0 && Files.exists(source.resolve("sum"))) {
+                throw new IOException("this engine cannot load a sum of 0");
+            }
         }
     }
 
@@ -102,6 +107,25 @@ class SavedDirectoriesTest {
         assertThat(run("verify", hasKeys, rest).out()).contains("DAMAGED: ", saves.toString());
         Directories.delete(saves);
         assertThat(run("verify", hasKeys, rest).code()).isOne();
+    }
+
+    @Test
+    void verify_reads_the_fallback_of_a_save_that_could_not_be_loaded() throws IOException {
+        writeSave(false);
+        try (PaxosNode<Long, Long> node = start("old", false)) {
+            node.propose(-42L).join();
+            node.snapshot().join();
+        }
+        assertThatThrownBy(() -> start("old", false)).hasStackTraceContaining("`load` failed");
+        String data = directory.resolve("old/data").toString();
+        assertThat(paxos("verify", data).code()).isZero();
+
+        for (Path file : Directories.files(directory.resolve("old/live.paxos-saved"))) {
+            if (file.endsWith("sum") && !Files.readString(file).equals("0")) {
+                Files.writeString(file, "43");
+            }
+        }
+        assertThat(paxos("verify", data).out()).contains("DAMAGED: ");
     }
 
     private static CommandOutput run(String command, boolean hasKeys, String[] rest) {

@@ -1,5 +1,6 @@
 package dev.multipaxos.storage.format;
 
+import java.util.List;
 import dev.multipaxos.storage.io.RedundantFile;
 import java.util.HexFormat;
 import java.util.regex.Matcher;
@@ -84,6 +85,15 @@ public record SnapshotName(int group, long slot, long id, Kind kind, char zero) 
     public static boolean isUnfinished(String name) {
         return name.endsWith(RedundantFile.TEMPORARY)
                 && parse(name.substring(0, name.length() - RedundantFile.TEMPORARY.length())) != null;
+    }
+
+    /** {@return whether a start may load this snapshot, given the names of all snapshots of its group} */
+    public boolean isCurrent(List<SnapshotName> all) {
+        return (kind == Kind.COUNTS || kind == Kind.UNVERIFIED)
+                && all.stream()
+                        .noneMatch(other -> other.kind == kind
+                                ? other.slot > slot
+                                : other.kind == Kind.COUNTS && other.slot >= slot);
     }
 
     /** {@return the ASCII name of the same snapshot with the given kind} */

@@ -118,8 +118,8 @@ public interface DirectoryVisitor {
     default void snapshot(String file, int group, long slot, long bytes) {}
 
     /**
-     * Visits the content of the snapshot that was just visited, if it is intact, has at most 8 MiB, and can be
-     * decrypted.
+     * Visits the content of the snapshot that was just visited, if a start may load it, and it is intact, has at most
+     * 8 MiB, and can be decrypted.
      *
      * @param content all bytes of the snapshot
      */

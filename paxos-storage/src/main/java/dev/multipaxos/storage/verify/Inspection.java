@@ -1,5 +1,8 @@
 package dev.multipaxos.storage.verify;
 
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.Map;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.crypto.ContentCipher;
@@ -68,10 +71,14 @@ public final class Inspection {
         reported.addAll(reported.stream().map(this::file).toList());
         reported.add(IdentityFile.FILE);
         reported.add(Manifest.FILE);
+        Map<Integer, List<SnapshotName>> byGroup = names.stream()
+                .flatMap(name -> Stream.ofNullable(SnapshotName.parse(name)))
+                .collect(Collectors.groupingBy(SnapshotName::group));
         for (String name : names) {
             SnapshotName snapshot = SnapshotName.parse(name);
             if (snapshot != null && identityFile != null) {
-                new SnapshotInspection(disk, keys, identityFile.cluster(), visitor).check(snapshot);
+                new SnapshotInspection(disk, keys, identityFile.cluster(), visitor)
+                        .check(snapshot, snapshot.isCurrent(byGroup.getOrDefault(snapshot.group(), List.of())));
             } else if (!reported.contains(name)) {
                 try (DiskFile file = disk.open(name, false)) {
                     visitor.other(name, file.size());

@@ -28,7 +28,7 @@ final class SnapshotInspection {
         this.visitor = visitor;
     }
 
-    void check(SnapshotName name) throws IOException {
+    void check(SnapshotName name, boolean isCurrent) throws IOException {
         SnapshotLayout layout = new SnapshotLayout(cluster, name, Keyring.NONE, null);
         try (DiskFile file = disk.open(name.file(), false)) {
             if (name.kind() == SnapshotName.Kind.DISMISSED
@@ -49,10 +49,9 @@ final class SnapshotInspection {
                 visitor.encrypted(name.file(), how.keyId());
             }
             checkChunks(layout, name.file(), file, bytes);
-            if (bytes <= SMALL_BYTES_MAX && (how == null || keys.has(how))) {
-                visitContent(
-                        how == null ? layout : new SnapshotLayout(cluster, name, keys, how), name.file(), file, (int)
-                                bytes);
+            if (isCurrent && bytes <= SMALL_BYTES_MAX && (how == null || keys.has(how))) {
+                SnapshotLayout withKey = how == null ? layout : new SnapshotLayout(cluster, name, keys, how);
+                visitContent(withKey, name.file(), file, (int) bytes);
             }
         }
     }

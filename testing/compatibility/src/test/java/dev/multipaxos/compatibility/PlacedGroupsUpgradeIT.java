@@ -42,7 +42,9 @@ class PlacedGroupsUpgradeIT {
                 assertThat(cluster.member(id).ask("hosts a")).isEqualTo("[1, 2, 3]");
             }
 
-            assertThat(cluster.member(1).ask("place a")).contains("NotExecuted", "upgrade and start them");
+            assertThat(cluster.member(1).ask("place a"))
+                    .contains("NotExecuted", "host 3 has ", "upgrade and start them")
+                    .doesNotContain("host 2");
             assertThat(cluster.member(2).ask("create-placed b")).contains("NotExecuted", "upgrade and start them");
             assertThat(cluster.member(3).ask("create c")).isEqualTo(DONE);
             assertThat(cluster.member(3).ask("write a 4")).isEqualTo(DONE);

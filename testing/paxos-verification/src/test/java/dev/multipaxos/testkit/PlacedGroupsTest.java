@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit;
 
+import java.time.Duration;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -53,6 +54,7 @@ class PlacedGroupsTest {
     private final Map<Path, SegmentSum> machines = new ConcurrentHashMap<>(); // the newest for each directory
     private final Set<Integer> failing = ConcurrentHashMap.newKeySet(); // the hosts on which `load` throws
     private final List<String> events = new CopyOnWriteArrayList<>();
+    private Duration callDeadline = Cluster.LONG;
     private String cluster = "old";
     private List<Integer> ids = List.of(1, 2, 3, 4);
 
@@ -129,7 +131,7 @@ class PlacedGroupsTest {
         };
         PaxosHost host = builder.storage(storage(id))
                 .transport(NettyTransport.tcp())
-                .timing(Timing.defaults().withCallDeadline(Cluster.LONG))
+                .timing(Timing.defaults().withCallDeadline(callDeadline))
                 .retention(Retention.defaults()
                         .withSnapshotEveryBytes(Hosts.SEGMENT_BYTES)
                         .withKeepBytes(0))
@@ -245,6 +247,27 @@ class PlacedGroupsTest {
         failing.clear();
         group.setHosts(List.of(1, 2, 4)).join();
         assertThat(sum(4, "a")).isEqualTo(6);
+    }
+
+    @Test
+    void a_failed_move_whose_cancellation_cannot_finish_is_not_reported_as_undone() {
+        startAll();
+        create(1, "a", 1, 2).join().propose(5L).join();
+        stop(3);
+        callDeadline = Duration.ofSeconds(5);
+        start(3);
+        Cluster.await(() -> host(3).status().health().isReady());
+        stop(2);
+        Cluster.await(() -> group(3, "a").hosts().handle((hosts, _) -> hosts != null).join());
+        failing.add(4);
+
+        assertThatThrownBy(() -> group(3, "a").setHosts(List.of(1, 2, 4)).join())
+                .hasCauseInstanceOf(PaxosException.OutcomeUnknown.class)
+                .hasMessageContainingAll("`load` threw", "is returning to hosts [1, 2]");
+
+        start(2);
+        Cluster.await(() -> !group(1, "a").status().orElseThrow().moving());
+        assertThat(sum(1, "a")).isEqualTo(5);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.multipaxos.testkit.sim;
 
+import dev.multipaxos.runtime.state.checkpoint.CheckpointUnpacker;
 import dev.multipaxos.DirectoryStateMachine;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
@@ -101,10 +102,9 @@ final class CheckedDirectory {
         workload.places().delete(loaded);
         Path unpacked = workload.places().empty();
         loaded = unpacked;
-        Path saved = unpacked.resolve("save");
-        run(
+        Path saved = workload.guard(
                 () -> "directory: unpacking a save",
-                () -> new Unpacker(saved).restore(new ByteArrayInputStream(save.toArray())));
+                () -> CheckpointUnpacker.unpack(new ByteArrayInputStream(save.toArray()), unpacked));
         loadedContents = contents(unpacked);
         run(() -> "directory: at " + owner.get() + ": `load`", () -> new StoreDirectory(machine).load(saved));
     }
@@ -150,23 +150,5 @@ final class CheckedDirectory {
         });
         workload.places().delete(loaded);
         loaded = null;
-    }
-
-    /** Turns a save's stream into a directory. */
-    private record Unpacker(Path storeDirectory) implements DirectoryStateMachine<Bytes, Bytes> {
-        @Override
-        public Bytes apply(Context at, Bytes command) {
-            throw new UnsupportedOperationException("this state machine only loads");
-        }
-
-        @Override
-        public void save(Path target) {
-            throw new UnsupportedOperationException("this state machine only loads");
-        }
-
-        @Override
-        public void load(Path source) throws IOException {
-            Files.move(source, storeDirectory);
-        }
     }
 }

@@ -117,16 +117,23 @@ public final class HostCalls {
             FeatureLevels needed, BooleanSupplier isReached, String call, Supplier<CatalogCommand> command) {
         return current(host.timing().callDeadline())
                 .thenCompose(ignored -> isReached.getAsBoolean()
-                        ? CompletableFuture.completedFuture(true)
-                        : await(isReached, upgradeDeadlineNanos()))
-                .thenCompose(hasLevel -> {
-                    if (!hasLevel) {
-                        throw new PaxosException.NotExecuted(call + " is not available until hosts " + hosts()
-                                + " have all been running at the same time with a library of feature level "
-                                + needed.level() + " or higher: upgrade and start them, or retire those that are lost");
-                    }
-                    return propose(command);
-                });
+                        ? CompletableFuture.<@Nullable Void>completedFuture(null)
+                        : awaitLevel(needed, isReached, call))
+                .thenCompose(ignored -> propose(command));
+    }
+
+    private CompletableFuture<@Nullable Void> awaitLevel(FeatureLevels needed, BooleanSupplier isReached, String call) {
+        return await(isReached, upgradeDeadlineNanos(), () -> {
+            if (!isReached.getAsBoolean()) {
+                throw new PaxosException.NotExecuted(call + " is not available until all hosts have been running at"
+                        + " the same time with a library of feature level " + needed.level() + " or higher"
+                        + host.catalogNode().assembly().featureLevelUpgrade().blockingMembers().entrySet().stream()
+                                .map(one -> "; host " + one.getKey() + " " + one.getValue())
+                                .collect(Collectors.joining())
+                        + ": upgrade and start them, or retire those that are lost");
+            }
+            return null;
+        });
     }
 
     /** Implements {@link dev.multipaxos.PaxosHost#create(GroupType, String, Collection)}, also for a restore. */
@@ -669,10 +676,16 @@ public final class HostCalls {
 
     /** {@return whether the condition became true before the deadline} */
     private CompletableFuture<Boolean> await(BooleanSupplier isTrue, long deadlineNanos) {
-        CompletableFuture<Boolean> over = new CompletableFuture<>();
+        return await(isTrue, deadlineNanos, isTrue::getAsBoolean);
+    }
+
+    /** Waits for a condition or the deadline, and then computes the result on the loop. */
+    private <T extends @Nullable Object> CompletableFuture<T> await(
+            BooleanSupplier isTrue, long deadlineNanos, Supplier<T> result) {
+        CompletableFuture<T> over = new CompletableFuture<>();
         loop.conditionWaiters().add(isTrue, deadlineNanos, why -> {
             if (why == null) {
-                over.complete(isTrue.getAsBoolean());
+                over.completeAsync(result, Runnable::run);
             } else {
                 over.completeExceptionally(why.exception(false));
             }

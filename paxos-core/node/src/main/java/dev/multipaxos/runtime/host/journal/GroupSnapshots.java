@@ -26,8 +26,7 @@ public final class GroupSnapshots implements HostedSnapshots {
     private volatile @Nullable StateRecord small; // This and the following fields are changed under this object's lock.
     private long smallBudgetBytes;
     private volatile long fileBytes; // The size of the newest snapshot file, or 0 if there is none.
-    private volatile boolean
-            keepsFallbacks; // Every snapshot is then a file, whose name records whether it is verified.
+    private volatile boolean keepsFallbacks; // Every snapshot is then a file, whose name says if it is verified.
     private boolean isGone;
     private boolean hasDiscarded; // owned by the transfer thread
 

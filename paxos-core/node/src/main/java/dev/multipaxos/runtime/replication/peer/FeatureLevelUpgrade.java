@@ -324,7 +324,7 @@ public final class FeatureLevelUpgrade implements Deadlines.Task {
     }
 
     /** {@return the members that are not known to support this node's levels, with the reasons} */
-    private Map<Integer, String> blockingMembers() {
+    public Map<Integer, String> blockingMembers() {
         Map<Integer, String> missing = new TreeMap<>();
         Set<Integer> reached = connected.get();
         for (int other : others) {

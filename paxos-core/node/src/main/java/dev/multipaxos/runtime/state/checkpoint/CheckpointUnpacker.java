@@ -36,8 +36,15 @@ public final class CheckpointUnpacker {
         }
     }
 
+    /** Unpacks a save into an empty directory, and returns the directory that has its files. */
+    public static Path unpack(InputStream in, Path directory) throws IOException {
+        CheckpointLayout layout = new CheckpointLayout(directory);
+        unpack(in, layout, "the save");
+        return layout.files();
+    }
+
     /** Writes and verifies the files, without making them durable. {@code what} names the stream in messages. */
-    static void unpack(InputStream in, CheckpointLayout layout, String what) throws IOException {
+    private static void unpack(InputStream in, CheckpointLayout layout, String what) throws IOException {
         CheckpointManifest manifest = CheckpointManifest.read(in);
         long usable =
                 Files.getFileStore(OwnerOnly.createDirectories(layout.files())).getUsableSpace();

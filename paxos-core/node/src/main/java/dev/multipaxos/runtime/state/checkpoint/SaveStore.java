@@ -185,7 +185,6 @@ public final class SaveStore extends SavedSnapshots implements DirectoryStore, S
                 + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong());
         CheckpointLayout layout = new CheckpointLayout(
                 FileChanges.move(written.root(), directory.saves().resolve(name)));
-        Save save;
         try {
             Directories.sync(directory.saves());
             DirectorySnapshot snapshot =
@@ -196,15 +195,13 @@ public final class SaveStore extends SavedSnapshots implements DirectoryStore, S
             try (Writer writer =
                     isUnverified && slot > verifiedSlot() ? createOnTrial(group, slot) : create(group, slot)) {
                 writer.write(record, 0, record.length);
-                save = new Save(writer.commit(), snapshot, files.movedTo(layout.files()));
+                Save save = new Save(writer.commit(), snapshot, files.movedTo(layout.files()));
+                saves.add(save);
+                return save;
             }
-        } catch (IOException | RuntimeException e) {
-            layout.delete();
-            throw e;
+        } finally {
+            findObsolete(); // After a failure, only the storage knows whether it has the record.
         }
-        saves.add(save);
-        findObsolete();
-        return save;
     }
 
     /**

@@ -63,7 +63,7 @@ public final class StoreDirectory {
 
     /** Loads a save that is given as a stream. */
     public void load(InputStream in) throws IOException {
-        load(loading -> CheckpointUnpacker.unpack(in, loading, "the save"));
+        load(loading -> CheckpointUnpacker.unpack(in, loading.root()));
     }
 
     private interface Source {
