@@ -1,8 +1,8 @@
 package dev.multipaxos.storage.format;
 
-import java.util.List;
 import dev.multipaxos.storage.io.RedundantFile;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;

@@ -1,8 +1,5 @@
 package dev.multipaxos.storage.verify;
 
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import java.util.Map;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.spi.StorageException;
 import dev.multipaxos.storage.crypto.ContentCipher;
@@ -27,7 +24,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**

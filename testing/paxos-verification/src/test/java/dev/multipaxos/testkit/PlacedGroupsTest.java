@@ -1,6 +1,5 @@
 package dev.multipaxos.testkit;
 
-import java.time.Duration;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -29,6 +28,7 @@ import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -258,7 +258,8 @@ class PlacedGroupsTest {
         start(3);
         Cluster.await(() -> host(3).status().health().isReady());
         stop(2);
-        Cluster.await(() -> group(3, "a").hosts().handle((hosts, _) -> hosts != null).join());
+        Cluster.await(
+                () -> group(3, "a").hosts().handle((hosts, _) -> hosts != null).join());
         failing.add(4);
 
         assertThatThrownBy(() -> group(3, "a").setHosts(List.of(1, 2, 4)).join())

@@ -1,28 +1,28 @@
 package dev.multipaxos.testkit;
 
-import dev.multipaxos.runtime.state.checkpoint.StoreDirectory;
-import dev.multipaxos.runtime.state.checkpoint.CapturedSave;
-import dev.multipaxos.spi.SnapshotStore;
-import dev.multipaxos.util.Directories;
-import java.nio.file.Files;
-import jdk.jfr.consumer.RecordingFile;
-import jdk.jfr.Recording;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.api.Test;
-import java.lang.reflect.Proxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.DirectoryStateMachine;
 import dev.multipaxos.runtime.base.loop.TimeSource;
+import dev.multipaxos.runtime.state.checkpoint.CapturedSave;
 import dev.multipaxos.runtime.state.checkpoint.SaveStore;
+import dev.multipaxos.runtime.state.checkpoint.StoreDirectory;
 import dev.multipaxos.runtime.state.checkpoint.StoreOwner;
+import dev.multipaxos.spi.SnapshotStore;
 import dev.multipaxos.spi.StorageException;
+import dev.multipaxos.util.Directories;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SaveStoreTest {
 
@@ -98,8 +98,8 @@ class SaveStoreTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void after_a_failed_commit_the_files_stay_only_if_the_storage_has_their_record(
-            boolean isStored, @TempDir Path root) throws IOException {
+    void after_a_failed_commit_the_files_stay_only_if_the_storage_has_their_record(boolean isStored, @TempDir Path root)
+            throws IOException {
         Path live = root.resolve("a");
         SnapshotStore memory = records();
         SnapshotStore records = (SnapshotStore) Proxy.newProxyInstance(

@@ -1,10 +1,10 @@
 package dev.multipaxos.testkit.sim;
 
-import dev.multipaxos.runtime.state.checkpoint.CheckpointUnpacker;
 import dev.multipaxos.DirectoryStateMachine;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.bytes.Bytes;
+import dev.multipaxos.runtime.state.checkpoint.CheckpointUnpacker;
 import dev.multipaxos.runtime.state.checkpoint.StoreDirectory;
 import dev.multipaxos.runtime.state.store.Resources;
 import dev.multipaxos.util.Directories;
