@@ -414,7 +414,7 @@ class PlacedGroupsTest {
         }
 
         Cluster.await(() -> segments() < 30);
-        assertThat(requireNonNull(machines.get(live(1, "idle"))).saves).isLessThanOrEqualTo(1);
+        assertThat(requireNonNull(machines.get(live(1, "idle"))).saves).isZero();
         stopAll();
         startAll();
         assertThat(sum(1, "idle")).isEqualTo(5);
