@@ -57,6 +57,15 @@ public interface CheckpointStateMachine<C, R extends @Nullable Object> extends M
     default void verifyCheckpoint(Path checkpoint) throws IOException {}
 
     /**
+     * Like {@link #verifyCheckpoint(Path)}, which the default calls, for an engine that can check single files.
+     *
+     * @param changed the files that no earlier call has covered. The library checks the others as it sends them
+     */
+    default void verifyCheckpoint(Path checkpoint, List<Path> changed) throws IOException {
+        verifyCheckpoint(checkpoint);
+    }
+
+    /**
      * Lists the files of the store that the engine never modifies in place. If a checkpoint from another member has a
      * file with the same content, the library links the local file instead of fetching it. This method runs on a
      * background thread, and the engine may delete the files at any time.

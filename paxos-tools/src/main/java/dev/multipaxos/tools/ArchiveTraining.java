@@ -1,5 +1,9 @@
 package dev.multipaxos.tools;
 
+import dev.multipaxos.util.OwnerOnly;
+import dev.multipaxos.transport.netty.Tls;
+import java.nio.file.Files;
+import java.util.UUID;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosNode;
@@ -24,7 +28,7 @@ import picocli.CommandLine;
 
 /**
  * The run from which {@code class-archive.sh} learns which classes to archive. It builds a command's help, and writes
- * through a temporary cluster on the loopback interface. The arguments are an empty data directory and the class of the
+ * through a temporary cluster with TLS on the loopback interface. The arguments are an empty data directory and the class of the
  * command.
  */
 final class ArchiveTraining {
@@ -55,9 +59,10 @@ final class ArchiveTraining {
     }
 
     public static void main(String[] arguments) throws IOException, ClassNotFoundException {
-        new CommandLine(Class.forName(arguments[1]))
-                .setOut(new PrintWriter(Writer.nullWriter()))
-                .execute("--help");
+        PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
+        CommandLine command = new CommandLine(Class.forName(arguments[1])).setOut(nowhere).setErr(nowhere);
+        command.execute("--help");
+        String secret = UUID.randomUUID().toString();
         List<String> addresses = freeAddresses();
         String[] members = new String[MEMBERS];
         for (int id = 1; id <= MEMBERS; id++) {
@@ -70,7 +75,7 @@ final class ArchiveTraining {
                         .member(id, Membership.of(members))
                         .storage(FileStorage.at(Path.of(arguments[0], "member-" + id))
                                 .withSegmentBytes(1 << 20))
-                        .transport(NettyTransport.tcp())
+                        .transport(NettyTransport.tls(Tls.secret(secret)))
                         .start());
             }
             for (PaxosNode<Long, Long> node : nodes) {
@@ -79,9 +84,14 @@ final class ArchiveTraining {
             }
             try (PaxosClient<Long, Long> client = PaxosClient.builder(Codec.int64(), Codec.int64())
                     .servers(addresses.toArray(String[]::new))
+                    .tls(Tls.secret(secret))
                     .deadline(DEADLINE)
                     .start()) {
                 client.propose(1L).join();
+            }
+            if (command.getCommand() instanceof Paxos) {
+                Path file = Files.writeString(OwnerOnly.createFile(Path.of(arguments[0], "secret")), secret);
+                command.execute("status", "--at", addresses.getFirst(), "--secret-file", file.toString());
             }
         } finally {
             nodes.forEach(PaxosNode::close);

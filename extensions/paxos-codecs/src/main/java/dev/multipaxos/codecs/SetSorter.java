@@ -1,5 +1,7 @@
 package dev.multipaxos.codecs;
 
+import org.jspecify.annotations.Nullable;
+import java.util.Arrays;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
@@ -41,6 +43,8 @@ final class SetSorter extends ValueSerializerModifier {
                 : serializer;
     }
 
+    private record Written(@Nullable Object element, String text) {}
+
     private record ListConverter(ObjectMapper mapper, JavaType type) implements Converter<Set<?>, List<?>> {
         @Override
         public List<?> convert(DeserializationContext context, Set<?> set) {
@@ -50,13 +54,11 @@ final class SetSorter extends ValueSerializerModifier {
         @Override
         public List<?> convert(SerializationContext context, Set<?> set) {
             ObjectWriter writer = mapper.writerFor(type.getContentType());
-            IdentityHashMap<Object, String> texts = new IdentityHashMap<>();
-            List<Object> elements = new ArrayList<>(set);
-            for (Object element : elements) {
-                texts.put(element, writer.writeValueAsString(element));
-            }
-            elements.sort(Comparator.comparing(texts::get));
-            return elements;
+            Written[] elements = set.stream()
+                    .map(element -> new Written(element, writer.writeValueAsString(element)))
+                    .toArray(Written[]::new);
+            Arrays.sort(elements, (one, other) -> one.text().compareTo(other.text()));
+            return Arrays.stream(elements).map(Written::element).toList();
         }
 
         @Override

@@ -1,5 +1,6 @@
 package dev.multipaxos.rocksdb;
 
+import org.rocksdb.SstFileReader;
 import dev.multipaxos.StoreFailedException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.util.Directories;
@@ -266,6 +267,26 @@ final class Database implements AutoCloseable {
                 throw failed(e);
             }
             throw new IOException("RocksDB reports: " + e.getMessage(), e);
+        }
+    }
+
+    /** Checks the checksums of some files. It reads all data if a table fails that check, or a blob file is among them. */
+    void verify(List<Path> some) throws IOException {
+        if (some.stream().anyMatch(StoreDirectory::isBlob)
+                || !some.stream().filter(StoreDirectory::isImmutable).allMatch(Database::isIntactTable)) {
+            verify();
+        }
+    }
+
+    private static boolean isIntactTable(Path file) {
+        try (Options plain = new Options();
+                SstFileReader table = new SstFileReader(plain)) {
+            table.open(file.toString());
+            table.verifyChecksum();
+            return true;
+        } catch (RocksDBException e) {
+            LOG.debug("{} fails its check: {}", file, e.getMessage());
+            return false;
         }
     }
 

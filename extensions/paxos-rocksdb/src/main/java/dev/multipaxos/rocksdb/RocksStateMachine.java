@@ -223,8 +223,13 @@ public abstract class RocksStateMachine<C, R extends @Nullable Object>
 
     @Override
     public final void verifyCheckpoint(Path checkpoint) throws IOException {
+        verifyCheckpoint(checkpoint, Directories.list(checkpoint));
+    }
+
+    @Override
+    public final void verifyCheckpoint(Path checkpoint, List<Path> changed) throws IOException {
         try (Database copy = Database.open(store, checkpoint, Database.Mode.READ_ONLY)) {
-            copy.verify();
+            copy.verify(changed);
         } catch (StoreFailedException e) {
             // A lack of resources or a lost file can fail the verification too, so the store must confirm corruption.
             OpenStore open = current;

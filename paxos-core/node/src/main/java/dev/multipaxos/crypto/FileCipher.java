@@ -26,9 +26,13 @@ public final class FileCipher {
 
     private static final int NONCE_BYTES = 12;
 
+    /** A file up to this size gains nothing from the {@link CipherWarmUp}. */
+    private static final long COLD_BYTES_MAX = 2 << 20;
+
     private final SecretKey fileKey;
     private final Cipher cipher;
     private long parts;
+    private long bytes;
 
     public FileCipher(MasterKey key, Bytes header) {
         fileKey = key.fileKey(header);
@@ -43,7 +47,7 @@ public final class FileCipher {
     public byte[] encrypt(byte[] prefix, Bytes plain) {
         byte[] part = Arrays.copyOf(prefix, prefix.length + plain.length() + TAG_BYTES);
         try {
-            begin(Cipher.ENCRYPT_MODE);
+            begin(Cipher.ENCRYPT_MODE, plain);
             cipher.updateAAD(prefix);
             cipher.doFinal(plain.array(), plain.offset(), plain.length(), part, prefix.length);
         } catch (GeneralSecurityException e) {
@@ -58,7 +62,7 @@ public final class FileCipher {
             return null;
         }
         try {
-            begin(Cipher.DECRYPT_MODE);
+            begin(Cipher.DECRYPT_MODE, part);
             cipher.updateAAD(part.array(), part.offset(), prefixBytes);
             return cipher.doFinal(part.array(), part.offset() + prefixBytes, part.length() - prefixBytes);
         } catch (AEADBadTagException e) {
@@ -68,7 +72,11 @@ public final class FileCipher {
         }
     }
 
-    private void begin(int mode) throws GeneralSecurityException {
+    private void begin(int mode, Bytes input) throws GeneralSecurityException {
+        bytes += input.length();
+        if (bytes > COLD_BYTES_MAX) {
+            CipherWarmUp.run(cipher.getAlgorithm());
+        }
         byte[] nonce =
                 ByteBuffer.allocate(NONCE_BYTES).putInt(0).putLong(parts++).array();
         cipher.init(mode, fileKey, new GCMParameterSpec(TAG_BYTES * Byte.SIZE, nonce));

@@ -15,7 +15,7 @@ import dev.multipaxos.operator.format.PrivateFiles;
 import dev.multipaxos.operator.remote.AdminClient;
 import dev.multipaxos.operator.remote.ClusterProbe;
 import dev.multipaxos.operator.remote.GroupLister;
-import dev.multipaxos.operator.remote.HostConnections;
+import dev.multipaxos.operator.remote.SharedConnections;
 import dev.multipaxos.operator.remote.InitCall;
 import dev.multipaxos.operator.remote.MemberRoutes;
 import dev.multipaxos.operator.remote.PlacementClient;
@@ -102,7 +102,7 @@ public final class Operator implements AutoCloseable {
         transport.start("127.0.0.1:0", limits.frameBytes(), new RejectAllReceiver());
         return new Operator(new AdminClient(
                 transport,
-                new HostConnections(transport),
+                new SharedConnections(transport),
                 new MemberRoutes(),
                 group,
                 null,

@@ -35,6 +35,10 @@ import org.jspecify.annotations.Nullable;
 final class ReadServer implements AutoCloseable {
     private static final OneLineLog LOG = OneLineLog.of(ReadServer.class);
     private static final int PAGE_BYTES = 256 << 10;
+
+    /** How long a page may continue past the fetch size. Quick rows thus need few round trips, and slow ones no wait. */
+    private static final long AHEAD_NANOS = 1_000_000;
+
     private static final int CURSORS_MAX = 256;
     private static final Response LOST =
             Response.newBuilder().setStatus(Response.Status.LOST).build();
@@ -239,7 +243,13 @@ final class ReadServer implements AutoCloseable {
         boolean more = !isFirst || (!statement.getDescribeOnly() && cursor.query.start(statement.getArgumentsList()));
         int rowsMax = read.getFetchSize() > 0 ? read.getFetchSize() : Integer.MAX_VALUE;
         long largestRowBytes = 0;
-        for (long bytes = 0; more && bytes < PAGE_BYTES && page.getRowsCount() < rowsMax; more = cursor.query.next()) {
+        long startNanos = System.nanoTime();
+        for (long bytes = 0; more && bytes < PAGE_BYTES; more = cursor.query.next()) {
+            int rows = page.getRowsCount();
+            // A caller that stops early has then received at most twice the rows that it has read.
+            if (rows >= rowsMax && (rows >= cursor.position || System.nanoTime() - startNanos > AHEAD_NANOS)) {
+                break;
+            }
             if (!statement.getDiscardRows()) {
                 Row row = cursor.query.row(heap);
                 bytes += row.getSerializedSize() + 8L * row.getCellsCount();
@@ -261,7 +271,7 @@ final class ReadServer implements AutoCloseable {
         OpenCursor cursor = cursors.remove(id);
         if (cursor != null) {
             try {
-                cursor.query.close();
+                cursor.snapshot.reader.connection().giveBack(cursor.sql, cursor.query);
             } catch (SQLException e) {
                 LOG.debug("cannot close a query", e);
             }

@@ -193,6 +193,15 @@ public final class Prepared implements AutoCloseable {
         }
     }
 
+    /** Ends the current run and frees its arguments. {@return whether the statement can run again} */
+    public boolean recycle() throws SQLException {
+        if (isUsable()) {
+            reset();
+            statement.clearParameters();
+        }
+        return isUsable();
+    }
+
     /** {@return false once the statement is closed, which the driver does after most errors} */
     boolean isUsable() {
         return !core.pointer.isClosed();

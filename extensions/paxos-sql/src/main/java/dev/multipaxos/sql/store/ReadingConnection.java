@@ -56,9 +56,13 @@ public final class ReadingConnection extends JDBC4Connection {
     private int pruneAt = PRUNE_AT_MIN;
     private final Prepared slot;
     private final Prepared schemaVersion;
+    private final Prepared rollback;
+    private final Prepared begin;
+    private final IdleQueries queries = new IdleQueries();
     private final SchemaCache schemas;
     private final ReadMemory.Account memory;
-    private volatile @Nullable NestingDepth nesting; // of the snapshot; null until it is needed
+    private volatile long schema = Long.MIN_VALUE; // the version of the snapshot's schema
+    private volatile @Nullable NestingDepth nesting; // of that schema; null until it is needed
     private volatile boolean hasSnapshot; // false while the constructor runs its own statements
     private volatile long cacheBytes;
     private final List<Object> initialDriverSettings;
@@ -77,6 +81,8 @@ public final class ReadingConnection extends JDBC4Connection {
         setAutoCommit(false);
         slot = ownQuery("SELECT slot FROM paxos_state");
         schemaVersion = ownQuery("PRAGMA schema_version");
+        rollback = ownQuery("ROLLBACK");
+        begin = ownQuery("BEGIN");
         SaferFunctions.install(this);
         LargeStack.limitPatterns(this);
         SqlFunctions.addNewId(this);
@@ -116,16 +122,31 @@ public final class ReadingConnection extends JDBC4Connection {
         return new Prepared(own(sql), sql);
     }
 
-    /** Prepares a query whose nesting depth the caller has checked. */
+    /** Prepares a query whose nesting depth the caller has checked. It must be given back before {@link #forget}. */
     public Prepared prepareChecked(String sql) throws SQLException {
-        return new Prepared(noted(own(inspected(sql))), sql);
+        Prepared idle = queries.take(sql);
+        return idle != null ? idle : ownQuery(inspected(sql));
+    }
+
+    public void giveBack(String sql, Prepared query) throws SQLException {
+        if (altered) { // It may be a pragma, which takes effect when it is prepared.
+            query.close();
+        } else {
+            queries.giveBack(sql, query);
+        }
     }
 
     /** Begins a snapshot of the current state. */
     public void begin() throws SQLException {
         use();
-        slot.first(List.of()); // The first read fixes the snapshot.
-        nesting = null;
+        // The first read fixes the snapshot.
+        long version = Objects.requireNonNull(schemaVersion.first(List.of())).getCells(0).getInteger();
+        if (version != schema) {
+            queries.clear();
+            nesting = null;
+            slot.first(List.of()); // Until it runs a query, SQLite would prepare statements with the previous schema.
+            schema = version;
+        }
         hasSnapshot = true;
         resizeCache();
     }
@@ -171,11 +192,7 @@ public final class ReadingConnection extends JDBC4Connection {
     public NestingDepth nesting() throws SQLException {
         NestingDepth known = nesting;
         if (known == null) {
-            known = schemas.of(
-                    Objects.requireNonNull(schemaVersion.first(List.of()))
-                            .getCells(0)
-                            .getInteger(),
-                    this);
+            known = schemas.of(schema, this);
             nesting = known;
         }
         return known;
@@ -217,7 +234,8 @@ public final class ReadingConnection extends JDBC4Connection {
             lent.clear();
         }
         HeapBudget.unlimitValues(this);
-        rollback();
+        rollback.run(List.of()); // The driver's method would parse both statements each time.
+        begin.run(List.of());
         return true;
     }
 

@@ -1,5 +1,7 @@
 package dev.multipaxos.operator.backup;
 
+import dev.multipaxos.operator.remote.SharedConnections;
+import java.util.ArrayDeque;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.operator.backup.SnapshotCopy.CopyAborted;
@@ -17,28 +19,33 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one snapshot from a member, one part at a time, and checks its checksum. The caller alternates {@link #request}
- * and {@link #accept}, so one thread can drive many downloads. Owned by one thread.
+ * Reads one snapshot from a member in parts, and checks its checksum. The caller alternates {@link #request} and {@link
+ * #accept}, so one thread can drive many downloads. Several parts are requested ahead. Any response but the whole next
+ * part discards the later requests. Owned by one thread.
  */
 final class SnapshotDownload {
-
-    // The size of the parts follows the speed of the link, so that a part arrives well within the timeout.
+    // The window follows the speed of the link, so that all requested parts arrive well within the timeout.
     private static final int FIRST_BYTES = 256 << 10;
-    private static final int BYTES_MIN = 16 << 10;
-    private static final int BYTES_MAX = 2 << 20;
-
+    private static final int WINDOW_BYTES_MIN = 16 << 10;
+    private static final int PART_BYTES_MAX = 448 << 10; // Half a megabyte would take a whole region of a small heap.
+    private static final int AHEAD_MAX = SharedConnections.WINDOW_BYTES / PART_BYTES_MAX;
     private static final long THROTTLED_MILLIS = 20;
+
+    private record Part(int bytes, long sentNanos, CompletableFuture<AdminResponse> response) {}
 
     private final AdminClient requests;
     private final BackupLease lease;
     private final String member;
     private final AdminResponse id;
     private final CRC32C checksum = new CRC32C();
+    private final ArrayDeque<Part> requested = new ArrayDeque<>();
     private long offset;
-    private int partBytes = FIRST_BYTES;
+    private long requestedUpTo;
+    private int windowBytes = FIRST_BYTES;
+    private int windowBytesMax = SharedConnections.WINDOW_BYTES;
+    private int partBytesMax = PART_BYTES_MAX;
     private long delayMillis; // 0 unless the next request repeats the last one.
     private long startNanos; // When the current part was first requested.
-    private long sentNanos;
     private long respondedNanos;
 
     /** Creates a download of the snapshot that a member has named in the response {@code id}. */
@@ -80,27 +87,47 @@ final class SnapshotDownload {
         }
     }
 
-    /** Requests the next part. */
+    /** {@return the response with the next part} Also requests the later parts that fit into the window. */
     CompletableFuture<AdminResponse> request() {
+        if (delayMillis > 0) {
+            request(CompletableFuture.runAsync(() -> {}, Delays.executor(delayMillis, TimeUnit.MILLISECONDS)));
+            return requested.element().response();
+        }
+        startNanos = System.nanoTime();
+        respondedNanos = startNanos;
+        while (requested.isEmpty() || mayRequestAhead()) {
+            request(CompletableFuture.completedFuture(null));
+        }
+        return requested.element().response();
+    }
+
+    /** The member may release the snapshot once it has sent the last part, so that part is never requested ahead. */
+    private boolean mayRequestAhead() {
+        long end = requestedUpTo + partBytesMax;
+        return end < id.bytes() && end - offset <= windowBytes && requested.size() < AHEAD_MAX;
+    }
+
+    private void request(CompletableFuture<?> after) {
+        int bytes = Math.min(windowBytes, partBytesMax);
         AdminRequest request = new AdminRequest(AdminRequest.builder(Task.SNAPSHOT_PART)
                         .setSlot(id.slot())
                         .setBytes(id.bytes())
                         .setChecksum(id.checksum())
-                        .setOffset(offset)
-                        .setMaxBytes(partBytes))
+                        .setOffset(requestedUpTo)
+                        .setMaxBytes(bytes))
                 .withLease(lease.forSnapshot(member));
-        sentNanos = System.nanoTime();
-        if (delayMillis == 0) {
-            startNanos = sentNanos;
-            respondedNanos = sentNanos;
-            return requests.send(member, request);
-        }
-        return CompletableFuture.runAsync(() -> {}, Delays.executor(delayMillis, TimeUnit.MILLISECONDS))
-                .thenCompose(waited -> requests.send(member, request));
+        requested.add(new Part(bytes, System.nanoTime(), after.thenCompose(waited -> requests.send(member, request))));
+        requestedUpTo += bytes;
+    }
+
+    private void discardRequests() {
+        requested.clear();
+        requestedUpTo = offset;
+        windowBytes = Math.min(windowBytes, partBytesMax);
     }
 
     /**
-     * Waits for the response to the last request.
+     * Waits for the response that {@link #request} has returned.
      *
      * @return the part; null if it must be requested again. The last part is returned only if the whole snapshot
      *     matches its checksum
@@ -115,6 +142,10 @@ final class SnapshotDownload {
             if (System.nanoTime() - respondedNanos >= requests.timeout().toNanos()) {
                 throw aborted(Waits.reason(member, e));
             }
+            if (requested.size() > 1) { // The member's queue for a client may be smaller than the window.
+                windowBytesMax = Math.max(PART_BYTES_MAX, windowBytes / 2);
+            }
+            discardRequests();
             delayMillis = AdminClient.RETRY_MILLIS;
             return null;
         }
@@ -125,6 +156,7 @@ final class SnapshotDownload {
                 || respondedNanos - startNanos > requests.snapshotTimeout().toNanos()) {
             throw aborted(AdminClient.reason(response));
         }
+        discardRequests();
         delayMillis = THROTTLED_MILLIS;
         return null;
     }
@@ -136,8 +168,13 @@ final class SnapshotDownload {
             throw new CopyAborted(member + ": the copied snapshot does not match its checksum", null);
         }
         delayMillis = 0;
-        boolean isQuick = respondedNanos - sentNanos < requests.timeout().toNanos() / 8;
-        partBytes = isQuick ? Math.min(BYTES_MAX, partBytes * 2) : Math.max(BYTES_MIN, partBytes / 2);
+        Part asked = requested.remove();
+        if (part.length() < asked.bytes()) { // The member sends smaller parts.
+            partBytesMax = part.length();
+            discardRequests();
+        }
+        boolean isQuick = respondedNanos - asked.sentNanos() < requests.timeout().toNanos() / 8;
+        windowBytes = Math.clamp(isQuick ? 2L * windowBytes : windowBytes / 2, WINDOW_BYTES_MIN, windowBytesMax);
         return part;
     }
 

@@ -35,11 +35,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends requests to individual members. A request to a standalone node or to the catalog of a host has its own
- * connection. The requests to a host's other groups share one connection. Futures fail with
+ * connection, unless it asks for a part of a snapshot. All other requests share connections. Futures fail with
  * {@link PaxosException.Unavailable}, whose message begins with the member's address. Any thread may call the methods.
  *
  * @param transport the transport that connects to the members
- * @param hosts the connections for requests that only hosts serve
+ * @param shared the connections that stay open
  * @param routes the routes to the members that are not reached directly
  * @param group the members' group, if they are standalone nodes
  * @param name the name of the group on a host cluster; null for standalone nodes and for the catalog
@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record AdminClient(
         Transport transport,
-        HostConnections hosts,
+        SharedConnections shared,
         MemberRoutes routes,
         int group,
         @Nullable String name,
@@ -60,22 +60,25 @@ public record AdminClient(
     public static final long ANY_CLUSTER = 0;
     public static final long RETRY_MILLIS = 100;
 
+    /** No standalone node serves this group, so only a host that supports operator requests accepts it in a hello. */
+    private static final int NO_GROUP = Integer.MAX_VALUE;
+
     private static final int HOST_STATUS_BYTES = 64 << 10;
     private static final Executor LATER = Delays.executor(RETRY_MILLIS, TimeUnit.MILLISECONDS);
 
     public AdminClient forCluster(long id) {
-        return new AdminClient(transport, hosts, routes, group, name, id, timeout, snapshotTimeout);
+        return new AdminClient(transport, shared, routes, group, name, id, timeout, snapshotTimeout);
     }
 
     /**
      * {@return a copy that sends its requests to the named group of a host cluster} A null name selects the catalog.
      */
     public AdminClient forGroup(@Nullable String other) {
-        return new AdminClient(transport, hosts, routes, group, other, ANY_CLUSTER, timeout, snapshotTimeout);
+        return new AdminClient(transport, shared, routes, group, other, ANY_CLUSTER, timeout, snapshotTimeout);
     }
 
     public AdminClient withTimeouts(Duration response, Duration snapshot) {
-        return new AdminClient(transport, hosts, routes, group, name, cluster, response, snapshot);
+        return new AdminClient(transport, shared, routes, group, name, cluster, response, snapshot);
     }
 
     /** {@return the member's identity and its view of the membership} */
@@ -227,15 +230,22 @@ public record AdminClient(
         long responseBytes = request.task() == Task.SNAPSHOT_PART
                 ? Math.min(fields.getMaxBytes(), fields.getBytes() - fields.getOffset())
                 : fields.getMaxBytes();
-        return exchange(member, request::withId, responseBytes)
-                .thenApply(response -> expect(member, response, AdminResponse.class));
+        MemberRoute route = routes.to(member);
+        CompletableFuture<ClientMessage> sent = name == null && request.task() == Task.SNAPSHOT_PART
+                ? explained(member, shared.send(route.address(), route.hello(cluster, group), request::withId, responseBytes, timeout))
+                : exchange(member, route, request::withId, responseBytes);
+        return sent.thenApply(response -> expect(member, response, AdminResponse.class));
     }
 
     /** {@return a host's response to a request that addresses no single replica, regardless of its status} */
     public CompletableFuture<AdminResponse> sendToHost(
             String host, LongFunction<ClientMessage> request, long responseBytes) {
-        return explained(host, hosts.send(routes.to(host), request, responseBytes, timeout))
+        return explained(host, sendToHost(routes.to(host), request, responseBytes))
                 .thenApply(response -> expect(host, response, AdminResponse.class));
+    }
+
+    private CompletableFuture<ClientMessage> sendToHost(MemberRoute route, LongFunction<ClientMessage> request, long responseBytes) {
+        return shared.send(route.address(), route.hello(ANY_CLUSTER, NO_GROUP), request, responseBytes, timeout);
     }
 
     /** {@return the response, if it has the expected type} */
@@ -263,11 +273,10 @@ public record AdminClient(
                 named == null
                         ? Delays.orTimeout(
                                 sendOnRoute(member, route, request.apply(1)), timeout.toNanos(), TimeUnit.NANOSECONDS)
-                        : hosts.send(
+                        : sendToHost(
                                 route,
                                 id -> new Named(named, cluster, ClientCodec.head(request.apply(id))),
-                                responseBytes,
-                                timeout));
+                                responseBytes));
     }
 
     private CompletableFuture<ClientMessage> sendOnRoute(String member, MemberRoute route, ClientMessage request) {

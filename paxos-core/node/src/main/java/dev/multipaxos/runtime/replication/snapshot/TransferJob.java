@@ -112,7 +112,7 @@ public final class TransferJob implements Job, LogReader.Transfers {
     private static final OneLineLog LOG = NodeLog.of(TransferJob.class);
 
     private static final int QUEUE_MAX = 64;
-    /** An operator receives larger chunks than a member, because each chunk needs its own connection. */
+    /** The largest chunk that an operator gets, whatever it requests. */
     private static final int COPY_BYTES_MAX = 2 << 20;
 
     private final NodeIdentity identity;

@@ -55,23 +55,17 @@ public final class CapturedCheckpoint implements Snapshot, AutoCloseable {
     }
 
     /**
-     * Hashes the files and then lets the storage engine verify them. If the engine finds no corruption, that also
+     * Hashes the new files and then lets the storage engine verify them. If the engine finds no corruption, that also
      * proves that the files were intact when they were hashed.
      */
-    private CheckpointManifest scan(List<Integer> checksums, BooleanSupplier isAbandoned) throws IOException {
-        List<Item> items = new ArrayList<>();
-        for (Path file : Directories.files(layout.files())) {
-            ContentDigest digest = ContentDigest.of(file, isAbandoned);
-            String name = layout.files().relativize(file).toString().replace(File.separatorChar, '/');
-            items.add(new Item(name, digest.bytes(), digest.finish()));
-            checksums.add(digest.crc());
-        }
+    CheckpointHashes scan(CheckpointHashes previous, BooleanSupplier isAbandoned) throws IOException {
+        CheckpointHashes hashes = previous.next(layout.files(), isAbandoned);
         try {
-            machine.verifyCheckpoint(layout.files());
+            machine.verifyCheckpoint(layout.files(), hashes.changed());
         } finally {
             InterruptFlag.clear();
         }
-        return new CheckpointManifest(items);
+        return hashes;
     }
 
     /**
@@ -79,19 +73,17 @@ public final class CapturedCheckpoint implements Snapshot, AutoCloseable {
      *
      * @param libraryState writes the part of the snapshot that precedes the application's data
      */
-    DirectorySnapshot publish(int group, long slot, Snapshot libraryState, BooleanSupplier isAbandoned)
-            throws IOException {
-        List<Integer> checksums = new ArrayList<>();
-        CheckpointManifest manifest = scan(checksums, isAbandoned);
+    DirectorySnapshot publish(int group, long slot, Snapshot libraryState, CheckpointHashes hashes) throws IOException {
+        CheckpointManifest manifest = hashes.manifest();
         layout.writeHead(libraryState, manifest);
-        DirectorySnapshot snapshot = new DirectorySnapshot(group, slot, layout, manifest, checksums);
+        DirectorySnapshot snapshot = new DirectorySnapshot(group, slot, layout, manifest, hashes.checksums());
         isPublished = true;
         return snapshot;
     }
 
     @Override
     public void writeTo(OutputStream out) throws IOException {
-        layout.writeTo(out, scan(new ArrayList<>(), () -> false));
+        layout.writeTo(out, scan(CheckpointHashes.NONE, () -> false).manifest());
     }
 
     @Override

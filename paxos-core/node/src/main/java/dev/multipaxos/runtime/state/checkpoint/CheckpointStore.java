@@ -52,6 +52,7 @@ public final class CheckpointStore implements DirectoryStore {
     // The following fields are guarded by this.
     private final List<Outgoing> outgoing = new ArrayList<>();
     private @Nullable DirectorySnapshot received; // complete, and waiting for the apply thread
+    private CheckpointHashes hashes = CheckpointHashes.NONE; // of the last checkpoint
     private boolean isClosed;
 
     /** Creates the store after the state machine was opened, and deletes the checkpoints of an earlier run. */
@@ -94,8 +95,9 @@ public final class CheckpointStore implements DirectoryStore {
     public Id publish(
             int group, long slot, CapturedCheckpoint checkpoint, Snapshot libraryState, BooleanSupplier isAbandoned)
             throws IOException {
-        DirectorySnapshot snapshot = checkpoint.publish(group, slot, libraryState, isAbandoned);
-        if (!add(snapshot)) {
+        CheckpointHashes scanned = checkpoint.scan(takeHashes(), isAbandoned);
+        DirectorySnapshot snapshot = checkpoint.publish(group, slot, libraryState, scanned);
+        if (!add(snapshot, scanned)) {
             snapshot.layout().delete();
             throw new IOException("the node is stopping");
         }
@@ -103,8 +105,23 @@ public final class CheckpointStore implements DirectoryStore {
         return snapshot.id();
     }
 
-    private synchronized boolean add(DirectorySnapshot snapshot) {
+    /** After a checkpoint that has failed, or in which a reader has found damage, the next one reads all files. */
+    private synchronized CheckpointHashes takeHashes() {
+        forgetDamagedHashes();
+        CheckpointHashes taken = hashes;
+        hashes = CheckpointHashes.NONE;
+        return taken;
+    }
+
+    private synchronized void forgetDamagedHashes() {
+        if (outgoing.stream().anyMatch(one -> one.snapshot.isDamaged())) {
+            hashes = CheckpointHashes.NONE;
+        }
+    }
+
+    private synchronized boolean add(DirectorySnapshot snapshot, CheckpointHashes scanned) {
         if (!isClosed) {
+            hashes = scanned;
             outgoing.forEach(older -> older.isObsolete = true);
             outgoing.add(new Outgoing(snapshot));
             renewNewest();
@@ -218,6 +235,7 @@ public final class CheckpointStore implements DirectoryStore {
     }
 
     private synchronized List<CheckpointLayout> takeUnneeded(long nowNanos) {
+        forgetDamagedHashes();
         List<CheckpointLayout> unneeded = new ArrayList<>();
         outgoing.removeIf(one -> one.readers == 0
                 && (isClosed || !one.isOffered() || one.expiresNanos <= nowNanos)

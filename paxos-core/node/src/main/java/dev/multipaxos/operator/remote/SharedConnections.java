@@ -20,38 +20,32 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends an operator's requests for any number of groups over one connection per host. A host disconnects a client if
- * too many responses are waiting to be sent to that client. This class therefore limits the total size of the responses
- * that it expects from each host ({@link #WINDOW_BYTES}). Further requests wait in a queue. Thread-safe.
+ * Sends an operator's requests over connections that stay open: one per host for all of its groups, and one per node for
+ * the parts of its snapshots. A member disconnects a client if too many responses are waiting to be sent to that client.
+ * This class therefore limits the total size of the responses that it expects on each connection ({@link
+ * #WINDOW_BYTES}). Further requests wait in a queue. Thread-safe.
  */
-public final class HostConnections {
-    /**
-     * The maximum total size of the responses that are expected from one host. This is half of the default size of a
-     * host's queue for one client.
-     */
-    private static final int WINDOW_BYTES = 4 << 20;
+public final class SharedConnections {
+    /** The limit for one connection, which is half of the default size of a member's queue for one client. */
+    public static final int WINDOW_BYTES = 4 << 20;
 
     private static final int RESPONSE_BYTES_MIN = 4 << 10;
 
     /**
-     * The maximum number of concurrent requests to a host if the transport cannot keep a connection open. Each request
+     * The maximum number of concurrent requests to a member if the transport cannot keep a connection open. Each request
      * then opens its own connection.
      */
     private static final int ONE_SHOT_REQUESTS_MAX = 32;
 
-    /**
-     * The group id in the handshake. No standalone node serves this group, so a standalone node refuses the connection.
-     * Only a host that supports operator requests accepts it.
-     */
-    private static final int NO_GROUP = Integer.MAX_VALUE;
+    private record Destination(String address, Bytes hello) {}
 
     private record Request(long id, Bytes frame, int responseBytes, CompletableFuture<ClientMessage> response) {}
 
     private final Transport transport;
-    private final Map<MemberRoute, Connection> connections = new HashMap<>(); // guarded by this
+    private final Map<Destination, Connection> connections = new HashMap<>(); // guarded by this
     private long lastId; // guarded by this
 
-    public HostConnections(Transport transport) {
+    public SharedConnections(Transport transport) {
         this.transport = transport;
     }
 
@@ -64,12 +58,12 @@ public final class HostConnections {
      * @return the response, or a {@link TimeoutException}. The caller may abandon the request by completing the future
      */
     CompletableFuture<ClientMessage> send(
-            MemberRoute route, LongFunction<ClientMessage> request, long responseBytes, Duration timeout) {
+            String address, Bytes hello, LongFunction<ClientMessage> request, long responseBytes, Duration timeout) {
         CompletableFuture<ClientMessage> response = new CompletableFuture<>();
         Connection connection;
         long id;
         synchronized (this) {
-            connection = connection(route);
+            connection = connection(new Destination(address, hello));
             id = ++lastId;
             int least = connection.link == null ? WINDOW_BYTES / ONE_SHOT_REQUESTS_MAX : RESPONSE_BYTES_MIN;
             int bytes = (int) Math.min(WINDOW_BYTES, Math.max(least, responseBytes));
@@ -81,26 +75,24 @@ public final class HostConnections {
         return response;
     }
 
-    private synchronized Connection connection(MemberRoute route) {
-        Connection connection = connections.get(route);
+    private synchronized Connection connection(Destination to) {
+        Connection connection = connections.get(to);
         if (connection == null) {
-            connection = new Connection(route);
-            connections.put(route, connection);
+            connection = new Connection(to);
+            connections.put(to, connection);
             try {
-                connection.link = transport.openLink(route.address(), connection.hello, connection);
+                connection.link = transport.openLink(to.address(), to.hello(), connection);
             } catch (RuntimeException e) {
-                connections.remove(route);
+                connections.remove(to);
                 throw e;
             }
         }
         return connection;
     }
 
-    /** The requests to one host. The fields are guarded by the enclosing instance. */
+    /** The requests on one connection. The fields are guarded by the enclosing instance. */
     private final class Connection implements Transport.LinkListener {
-        private final MemberRoute route;
-        private final String address;
-        private final Bytes hello;
+        private final Destination to;
         private final ArrayDeque<Request> waiting = new ArrayDeque<>();
         private final Map<Long, Request> sent = new HashMap<>();
         private volatile Transport.@Nullable Link link;
@@ -110,10 +102,8 @@ public final class HostConnections {
         private long largeNanos;
         private boolean isSending; // Prevents recursion when a request fails immediately.
 
-        Connection(MemberRoute route) {
-            this.route = route;
-            this.address = route.address();
-            this.hello = route.hello(AdminClient.ANY_CLUSTER, NO_GROUP);
+        Connection(Destination to) {
+            this.to = to;
         }
 
         /** Fails a request after a delay, unless its response may be queued after large ones on a slow link. */
@@ -125,7 +115,7 @@ public final class HostConnections {
                             return;
                         }
                         long leftNanos;
-                        synchronized (HostConnections.this) {
+                        synchronized (SharedConnections.this) {
                             leftNanos = largeId < id ? largeNanos + timeoutNanos - System.nanoTime() : 0;
                         }
                         if (leftNanos > 0) {
@@ -137,7 +127,7 @@ public final class HostConnections {
         }
 
         void onEnded(long id) {
-            synchronized (HostConnections.this) {
+            synchronized (SharedConnections.this) {
                 Request request = sent.remove(id);
                 expectedBytes -= request == null ? 0 : request.responseBytes();
             }
@@ -145,7 +135,7 @@ public final class HostConnections {
         }
 
         void sendWaiting() {
-            synchronized (HostConnections.this) {
+            synchronized (SharedConnections.this) {
                 if (isSending) {
                     return;
                 }
@@ -161,7 +151,7 @@ public final class HostConnections {
         }
 
         private @Nullable Request next() {
-            synchronized (HostConnections.this) {
+            synchronized (SharedConnections.this) {
                 while (!waiting.isEmpty() && waiting.element().response().isDone()) {
                     waiting.remove();
                 }
@@ -182,13 +172,13 @@ public final class HostConnections {
                 shared.send(request.frame());
                 return;
             }
-            transport.ask(address, hello, request.frame(), new Transport.Answer() {
+            transport.ask(to.address(), to.hello(), request.frame(), new Transport.Answer() {
                 @Override
                 public void answered(Bytes frame) {
                     onFrame(frame);
                     // If the frame was the expected response, the request is already complete and this call has no
                     // effect.
-                    failed(address + ": it sent an unexpected response");
+                    failed(to.address() + ": it sent an unexpected response");
                 }
 
                 @Override
@@ -207,11 +197,11 @@ public final class HostConnections {
                     message = ClientCodec.decode(routed.frame());
                 }
             } catch (WireException e) {
-                failAll(address + ": its response cannot be read: " + e.getMessage());
+                failAll(to.address() + ": its response cannot be read: " + e.getMessage());
                 return;
             }
             Request request;
-            synchronized (HostConnections.this) {
+            synchronized (SharedConnections.this) {
                 request = sent.get(requestId(message));
                 if (request != null && frame.length() > RESPONSE_BYTES_MIN) {
                     largeId = request.id();
@@ -225,15 +215,15 @@ public final class HostConnections {
 
         @Override
         public void onClosed(String why) {
-            synchronized (HostConnections.this) {
-                connections.remove(route, this);
+            synchronized (SharedConnections.this) {
+                connections.remove(to, this);
             }
             failAll(why);
         }
 
         private void failAll(String why) {
             List<Request> failed;
-            synchronized (HostConnections.this) {
+            synchronized (SharedConnections.this) {
                 failed = new ArrayList<>(sent.values());
                 failed.addAll(waiting);
                 waiting.clear();
