@@ -39,7 +39,7 @@ public record LoadedTlsContext(
             SslContexts contexts =
                     SslContexts.of(credentials.key(), credentials.chain(), diagnosticTrustManager, PROTOCOLS);
             return new LoadedTlsContext(credentials, names, diagnosticTrustManager, contexts);
-        } catch (GeneralSecurityException | SSLException | IllegalArgumentException e) {
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException("cannot set up TLS with " + files.paths() + ": " + e.getMessage(), e);
         }
     }

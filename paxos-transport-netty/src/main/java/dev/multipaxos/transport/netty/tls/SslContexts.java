@@ -1,5 +1,10 @@
 package dev.multipaxos.transport.netty.tls;
 
+import io.netty.handler.ssl.IdentityCipherSuiteFilter;
+import io.netty.handler.ssl.JdkSslContext;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import java.security.GeneralSecurityException;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -14,26 +19,18 @@ import javax.net.ssl.TrustManager;
 public record SslContexts(SslContext inbound, SslContext outbound) {
 
     /**
-     * Netty would choose BoringSSL if netty-tcnative is on the class path. That provider fails with Ed25519 and P-521
-     * keys, even if only the peer has such a key. Checking the local key therefore cannot show whether BoringSSL would
-     * work, so the JDK's provider is always used.
+     * Uses the JDK's provider. Netty's builder would choose BoringSSL if netty-tcnative is on the class path, and that
+     * fails with Ed25519 and P-521 keys, even if only the peer has such a key.
      */
-    private static final SslProvider PROVIDER = SslProvider.JDK;
-
     static SslContexts of(PrivateKey key, List<X509Certificate> chain, TrustManager trust, String... protocols)
-            throws SSLException {
-        return new SslContexts(
-                SslContextBuilder.forServer(key, chain)
-                        .trustManager(trust)
-                        .clientAuth(ClientAuth.REQUIRE)
-                        .sslProvider(PROVIDER)
-                        .protocols(protocols)
-                        .build(),
-                SslContextBuilder.forClient()
-                        .keyManager(key, chain)
-                        .trustManager(trust)
-                        .sslProvider(PROVIDER)
-                        .protocols(protocols)
-                        .build());
+            throws GeneralSecurityException {
+        SSLContext jdk = SSLContext.getInstance("TLS");
+        jdk.init(new KeyManager[] {new SingleKeyManager(key, chain)}, new TrustManager[] {trust}, null);
+        return new SslContexts(context(jdk, false, protocols), context(jdk, true, protocols));
+    }
+
+    private static SslContext context(SSLContext jdk, boolean isClient, String[] protocols) {
+        return new JdkSslContext(
+                jdk, isClient, null, IdentityCipherSuiteFilter.INSTANCE, null, ClientAuth.REQUIRE, protocols, false);
     }
 }
