@@ -145,6 +145,23 @@ class RocksStoreTest {
     }
 
     @Test
+    void a_checkpoint_is_verified_only_in_its_changed_tables() throws IOException {
+        Path checkpoint = directory.resolve("checkpoint");
+        try (Table table = filled(store("a"), 100)) {
+            table.checkpoint(checkpoint);
+            Path corrupt = checkpoint.resolve(Table.corrupt(directory, ".sst").getFileName());
+            List<Path> others = Directories.list(checkpoint).stream().filter(file -> !file.equals(corrupt)).toList();
+            assertThat(others).anyMatch(StoreDirectory::isImmutable);
+
+            table.verifyCheckpoint(checkpoint, others);
+
+            assertThatThrownBy(() -> table.verifyCheckpoint(checkpoint, List.of(corrupt)))
+                    .isInstanceOf(StoreFailedException.class)
+                    .hasMessageContaining("is corrupt");
+        }
+    }
+
+    @Test
     void a_database_that_has_lost_a_file_is_not_created_again() throws IOException {
         filled(store("a"), 5).close();
         Files.delete(directory.resolve("a/db-0/CURRENT"));

@@ -127,7 +127,7 @@ class Table extends RocksStateMachine<String, String> {
     }
 
     /** Flips a bit in the middle of the largest file with the given suffix. Files of snapshot transfers are ignored. */
-    static void corrupt(Path directory, String suffix) throws IOException {
+    static Path corrupt(Path directory, String suffix) throws IOException {
         Path largest = Directories.files(directory).stream()
                 .filter(file -> file.toString().endsWith(suffix))
                 .filter(file ->
@@ -140,5 +140,6 @@ class Table extends RocksStateMachine<String, String> {
             file.seek(file.length() / 2);
             file.write(old ^ 1);
         }
+        return largest;
     }
 }

@@ -1,5 +1,6 @@
 package dev.multipaxos.sql;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static dev.multipaxos.sql.JdbcCluster.assertState;
 import static dev.multipaxos.sql.JdbcCluster.query;
 import static dev.multipaxos.sql.JdbcCluster.rows;
@@ -345,5 +346,50 @@ class JdbcStatementsTest {
     @Test
     void a_key_is_generated_although_the_statement_ends_in_an_open_comment() throws SQLException {
         assertThat(keys("INSERT INTO t(name) VALUES('a') /* open")).isEqualTo("1: 1");
+    }
+
+    @Test
+    void a_repeated_query_follows_changes_of_the_rows_and_the_schema() throws SQLException {
+        String all = "SELECT * FROM t";
+        update(connection, "INSERT INTO t(name) VALUES('a')");
+        assertThat(query(connection, all)).isEqualTo("1,a,7");
+
+        update(connection, "UPDATE t SET n = 8");
+        assertThat(query(connection, all)).isEqualTo("1,a,8");
+
+        update(connection, "ALTER TABLE t RENAME n TO m; ALTER TABLE t ADD extra DEFAULT 9");
+        try (Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery(all)) {
+            assertThat(row.next()).isTrue();
+            assertThat(row.getInt("m") + row.getInt("extra")).isEqualTo(17);
+        }
+    }
+
+    @Test
+    void a_query_can_be_open_twice_and_runs_again_after_an_error_or_an_early_close() throws SQLException {
+        update(connection, "INSERT INTO t(name) VALUES('a'), ('b'), ('c')");
+        String sql = "SELECT name, abs(?) FROM t ORDER BY id";
+        try (Connection reader = cluster.connect(Route.REMOTE);
+                PreparedStatement one = reader.prepareStatement(sql);
+                PreparedStatement other = reader.prepareStatement(sql)) {
+            reader.setAutoCommit(false);
+            reader.setReadOnly(true);
+            one.setFetchSize(1);
+            one.setLong(1, -1);
+            other.setLong(1, -2);
+            assertThat(rows(other.executeQuery())).isEqualTo("a,2 b,2 c,2");
+            try (ResultSet open = one.executeQuery()) {
+                assertThat(open.next()).isTrue();
+                assertThat(rows(other.executeQuery())).isEqualTo("a,2 b,2 c,2");
+                assertThat(rows(open)).isEqualTo("b,1 c,1");
+            }
+            one.executeQuery().close();
+            other.setLong(1, Long.MIN_VALUE);
+            assertThatThrownBy(other::executeQuery).hasMessageContaining("overflow");
+            reader.commit();
+            update(connection, "DELETE FROM t WHERE name = 'b'");
+
+            assertThat(rows(one.executeQuery())).isEqualTo("a,1 c,1");
+        }
     }
 }

@@ -91,7 +91,9 @@ class OperatorFailoverTest {
     private Transport faulty(Transport real) {
         return (Transport) Proxy.newProxyInstance(
                 Transport.class.getClassLoader(), new Class<?>[] {Transport.class}, (proxy, method, arguments) -> {
-                    if (method.getName().equals("ask")
+                    if (method.getName().equals("openLink")) {
+                        return null; // Every request then uses ask.
+                    } else if (method.getName().equals("ask")
                             && ClientCodec.decode((Bytes) arguments[2]) instanceof AdminRequest request) {
                         ClientMessage replacement = fault.apply((String) arguments[0], request);
                         if (replacement instanceof AdminResponse) {
@@ -126,7 +128,7 @@ class OperatorFailoverTest {
         fault = (address, request) -> kind.test(request)
                         && broken.updateAndGet(known -> known.isEmpty() ? address : known)
                                 .equals(address)
-                ? response
+                ? new AdminResponse(request.id(), response.status(), response.slot(), response.bytes(), response.checksum(), response.body())
                 : request;
         return broken;
     }

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.replication.snapshot;
 
+import java.nio.file.attribute.FileTime;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -207,6 +208,56 @@ class CheckpointTransferTest implements TimeSource, TransferContext {
 
         assertThatThrownBy(() -> fetch(id, Long.MAX_VALUE)).hasMessageContaining("has changed");
         assertThat(sender.latest(GROUP)).isNull();
+    }
+
+    @Test
+    void a_checkpoint_reads_only_the_changed_files_even_if_the_last_one_is_gone() throws IOException {
+        source.put("kept", content(5_000));
+        source.put("replaced", content(5_000));
+        publish(1);
+        source.put("replaced", content(5_000));
+        source.put("added", content(5_000));
+        nanos += 31 * SECOND;
+        sender.step(1);
+        assertThat(source.checkpointDirectory()).isEmptyDirectory();
+
+        assertArrives(publish(2));
+
+        assertThat(source.verified()).containsExactlyInAnyOrder("replaced", "added");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void silent_corruption_is_not_sent_and_makes_the_next_checkpoint_read_all_files(boolean isDeleted) throws IOException {
+        source.put("a", content(5_000));
+        source.put("b", content(5_000));
+        publish(1);
+        Path file = source.data().resolve("b");
+        FileTime modified = Files.getLastModifiedTime(file);
+        Files.setLastModifiedTime(Files.write(file, content(5_000)), modified);
+        SnapshotStore.Id id = publish(2);
+        assertThat(source.verified()).isEmpty();
+
+        assertThatThrownBy(() -> fetch(id, Long.MAX_VALUE)).hasMessageContaining("has changed");
+        if (isDeleted) {
+            sender.step(2);
+        }
+        publish(3);
+
+        assertThat(source.verified()).containsExactlyInAnyOrder("a", "b");
+    }
+
+    @Test
+    void after_a_failed_verification_the_next_checkpoint_reads_all_files() throws IOException {
+        source.put("a", content(5_000));
+        publish(1);
+        source.put("corrupt", content(5_000));
+        assertThatThrownBy(() -> publish(2)).hasMessageContaining("is corrupt");
+        Files.delete(source.data().resolve("corrupt"));
+
+        publish(3);
+
+        assertThat(source.verified()).containsExactly("a");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.replication.snapshot;
 
+import java.util.ArrayList;
 import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.util.Directories;
@@ -12,7 +13,21 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /** A storage engine whose state is a directory of immutable files. The tests write the files directly. */
-record DirectoryMachine(Path root) implements CheckpointStateMachine<Long, Long> {
+record DirectoryMachine(Path root, List<String> verified) implements CheckpointStateMachine<Long, Long> {
+
+    DirectoryMachine(Path root) {
+        this(root, new ArrayList<>());
+    }
+
+    /** Notes the files, and fails for one whose name says so. */
+    @Override
+    public void verifyCheckpoint(Path checkpoint, List<Path> changed) throws IOException {
+        verified.clear();
+        changed.forEach(file -> verified.add(checkpoint.relativize(file).toString()));
+        if (verified.contains("corrupt")) {
+            throw new IOException("a file is corrupt");
+        }
+    }
 
     Path data() {
         return root.resolve("data");
