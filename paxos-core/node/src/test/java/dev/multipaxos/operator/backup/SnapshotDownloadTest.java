@@ -7,7 +7,7 @@ import dev.multipaxos.wire.client.ClientCodec;
 import dev.multipaxos.wire.WireException;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.multipaxos.Bytes;
+import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.operator.remote.AdminClient;
 import dev.multipaxos.operator.remote.MemberRoutes;
 import dev.multipaxos.operator.remote.SharedConnections;
@@ -36,6 +36,7 @@ class SnapshotDownloadTest {
     private int queueBytes = Integer.MAX_VALUE;
     private int requests;
     private int connections;
+    private int lastOverflowAt;
     private long sentBytes;
     private long aheadBytesMax;
     private long missingBeforeLastPart;
@@ -45,6 +46,7 @@ class SnapshotDownloadTest {
         int bytes = Math.min(Math.min(partBytesMax, request.fields().getMaxBytes()), snapshot.length - from);
         int ahead = from + bytes - received.size();
         if (ahead > queueBytes) {
+            lastOverflowAt = from;
             link.onClosed("the queue is full");
         } else if (isThrottled.test(++requests)) {
             link.onFrame(ClientCodec.frame(new AdminResponse(request.id(), Status.OVERLOADED, "busy")));
@@ -125,6 +127,6 @@ class SnapshotDownloadTest {
 
         download();
 
-        assertThat(connections).isBetween(2, 4);
+        assertThat(lastOverflowAt).isBetween(1, snapshot.length / 2);
     }
 }
