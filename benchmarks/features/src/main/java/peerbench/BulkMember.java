@@ -106,7 +106,10 @@ final class BulkMember {
                 case "add" ->
                     first.members().add(Integer.parseInt(request[1])).future().join();
                 default ->
-                    first.members().remove(Integer.parseInt(request[1])).future().join();
+                    first.members()
+                            .remove(Integer.parseInt(request[1]))
+                            .future()
+                            .join();
             }
             System.out.println("@done=true");
         }
@@ -116,7 +119,8 @@ final class BulkMember {
         Path folder = Path.of(words[0]);
         Path data = folder.resolve("member" + id);
         boolean encrypts = Boolean.parseBoolean(words[2]);
-        FileStorage storage = encrypts ? FileStorage.at(data, StorageKeys.file(folder.resolve(KEYS))) : FileStorage.at(data);
+        FileStorage storage =
+                encrypts ? FileStorage.at(data, StorageKeys.file(folder.resolve(KEYS))) : FileStorage.at(data);
         return PaxosNode.builder(state, Codec.utf8(), Codec.int64())
                 .storage(storage.withSegmentBytes(2 << 20))
                 .transport(

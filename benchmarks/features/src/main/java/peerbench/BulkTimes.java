@@ -49,7 +49,10 @@ final class BulkTimes {
             paxos("backup --clear-text --to plain" + cluster).seconds();
             pairs.once("status" + suffix, paxos("status" + cluster), paxos("--version"));
             String backup = "backup --to backup" + cluster + (encrypts ? " --keys " + BulkMember.KEYS : "");
-            pairs.once("backup" + suffix, afterDeleting("backup", paxos(backup)), afterDeleting("copy", timed(this::copy)));
+            pairs.once(
+                    "backup" + suffix,
+                    afterDeleting("backup", paxos(backup)),
+                    afterDeleting("copy", timed(this::copy)));
             pairs.once("member" + suffix, () -> addMember(members), afterDeleting("copy", timed(this::copy)));
         } finally {
             members.kill();
@@ -86,7 +89,8 @@ final class BulkTimes {
     private Proc start(int id) throws IOException {
         List<String> words = new ArrayList<>(List.of(folder.toString(), "" + pairs.mib(), "" + encrypts, "" + id));
         words.addAll(addresses);
-        return Server.java(folder, List.of("-Xms512m", "-Xmx2g", "--enable-native-access=ALL-UNNAMED"), BulkMember.class, words);
+        return Server.java(
+                folder, List.of("-Xms512m", "-Xmx2g", "--enable-native-access=ALL-UNNAMED"), BulkMember.class, words);
     }
 
     private double addMember(Proc members) throws Exception {
@@ -95,7 +99,8 @@ final class BulkTimes {
         try {
             added.answer(LIMIT_SECONDS, "the start");
             members.ask("add " + id, LIMIT_SECONDS);
-            double seconds = Double.parseDouble(added.answer(LIMIT_SECONDS, "a read").get("seconds"));
+            double seconds =
+                    Double.parseDouble(added.answer(LIMIT_SECONDS, "a read").get("seconds"));
             members.ask("remove " + id, LIMIT_SECONDS);
             return seconds;
         } finally {

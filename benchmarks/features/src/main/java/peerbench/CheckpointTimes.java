@@ -55,7 +55,8 @@ final class CheckpointTimes {
     }
 
     private void run(Pairs pairs, Path folder) throws Exception {
-        try (PaxosNode<Long, Long> node = PaxosNode.builder(new Rows(folder.resolve("store")), Codec.int64(), Codec.int64())
+        try (PaxosNode<Long, Long> node = PaxosNode.builder(
+                                new Rows(folder.resolve("store")), Codec.int64(), Codec.int64())
                         .member(1, Membership.of("1=127.0.0.1:" + Server.freePort()))
                         .storage(FileStorage.at(folder.resolve("journal")))
                         .transport(NettyTransport.tcp())
@@ -77,7 +78,8 @@ final class CheckpointTimes {
                     }),
                     timed(() -> {
                         plain.put(key(rows), value(rows));
-                        checkpoints.createCheckpoint(folder.resolve("plain-" + rows).toString());
+                        checkpoints.createCheckpoint(
+                                folder.resolve("plain-" + rows).toString());
                     }));
         }
     }

@@ -37,10 +37,11 @@ final class JdbcTimes {
     static void measure(Pairs pairs) throws Exception {
         measureRemote(pairs);
         Path folder = pairs.folder();
-        try (PaxosSqlMember member = new PaxosSqlMember(folder.resolve("embedded"), 1, "1=127.0.0.1:" + Server.freePort());
+        try (PaxosSqlMember member =
+                        new PaxosSqlMember(folder.resolve("embedded"), 1, "1=127.0.0.1:" + Server.freePort());
                 Connection own = member.database.dataSource().getConnection();
-                Connection sqlite =
-                        DriverManager.getConnection("jdbc:sqlite:" + folder.resolve("plain.db") + "?journal_mode=WAL")) {
+                Connection sqlite = DriverManager.getConnection(
+                        "jdbc:sqlite:" + folder.resolve("plain.db") + "?journal_mode=WAL")) {
             pairs.warm("read-embedded", new JdbcTimes(own)::read, new JdbcTimes(sqlite)::read);
         }
     }
@@ -59,7 +60,8 @@ final class JdbcTimes {
         try {
             member.ask("lead", 60);
             try (Connection toMember = DriverManager.getConnection("jdbc:multipaxos://" + address);
-                    Connection toPostgres = postgres.connect("jdbc:postgresql://127.0.0.1:" + port + "/postgres?user=bench")) {
+                    Connection toPostgres =
+                            postgres.connect("jdbc:postgresql://127.0.0.1:" + port + "/postgres?user=bench")) {
                 JdbcTimes own = new JdbcTimes(toMember);
                 JdbcTimes other = new JdbcTimes(toPostgres);
                 pairs.warm("read", own::read, other::read);

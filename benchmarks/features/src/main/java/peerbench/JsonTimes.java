@@ -59,7 +59,10 @@ final class JsonTimes {
         try {
             var json = cluster(pairs.folder().resolve("json"), Json.codec(Put.class), Json.codec(Long.class), nodes);
             var binary = cluster(
-                    pairs.folder().resolve("binary"), Codec.of(JsonTimes::encode, JsonTimes::decode), Codec.int64(), nodes);
+                    pairs.folder().resolve("binary"),
+                    Codec.of(JsonTimes::encode, JsonTimes::decode),
+                    Codec.int64(),
+                    nodes);
             pairs.warm("json", () -> write(json), () -> write(binary));
         } finally {
             nodes.forEach(PaxosNode::close);
@@ -104,7 +107,8 @@ final class JsonTimes {
                     .start());
         }
         write(nodes.getLast());
-        return nodes.get(nodes.size() - members.length + nodes.getLast().status().leader() - 1);
+        return nodes.get(
+                nodes.size() - members.length + nodes.getLast().status().leader() - 1);
     }
 
     private static void write(PaxosNode<Put, Long> node) {

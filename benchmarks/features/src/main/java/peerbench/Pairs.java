@@ -53,9 +53,10 @@ record Pairs(Options options, Results results, Path folder) {
     }
 
     private static double compilerSeconds() {
-        return Warmth.compilerSeconds(
-                Stream.concat(Stream.of(ProcessHandle.current()), ProcessHandle.current().children())
-                        .mapToLong(ProcessHandle::pid));
+        return Warmth.compilerSeconds(Stream.concat(
+                        Stream.of(ProcessHandle.current()),
+                        ProcessHandle.current().children())
+                .mapToLong(ProcessHandle::pid));
     }
 
     private static double secondsEach(Work work, long leastNanos) throws Exception {

@@ -1,9 +1,5 @@
 package dev.multipaxos.tools;
 
-import dev.multipaxos.util.OwnerOnly;
-import dev.multipaxos.transport.netty.Tls;
-import java.nio.file.Files;
-import java.util.UUID;
 import dev.multipaxos.Codec;
 import dev.multipaxos.Membership;
 import dev.multipaxos.PaxosNode;
@@ -12,6 +8,8 @@ import dev.multipaxos.StateMachine;
 import dev.multipaxos.storage.FileStorage;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
+import dev.multipaxos.transport.netty.Tls;
+import dev.multipaxos.util.OwnerOnly;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -20,10 +18,12 @@ import java.io.PrintWriter;
 import java.io.Writer;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import picocli.CommandLine;
 
 /**
@@ -60,7 +60,8 @@ final class ArchiveTraining {
 
     public static void main(String[] arguments) throws IOException, ClassNotFoundException {
         PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
-        CommandLine command = new CommandLine(Class.forName(arguments[1])).setOut(nowhere).setErr(nowhere);
+        CommandLine command =
+                new CommandLine(Class.forName(arguments[1])).setOut(nowhere).setErr(nowhere);
         command.execute("--help");
         String secret = UUID.randomUUID().toString();
         List<String> addresses = freeAddresses();

@@ -15,6 +15,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import javax.net.ssl.SSLException;
 import peerbench.Client;
 import peerbench.Env;
 
@@ -35,14 +36,18 @@ final class RetryingClient implements Client {
     private final ManagedChannel channel;
     private final ByteString key;
 
-    RetryingClient(Env env, int index) {
+    RetryingClient(Env env, int index) throws SSLException {
         List<String> endpoints = Arrays.asList(env.servers());
         Collections.rotate(endpoints, index); // This spreads the clients evenly over the members.
-        channel = NettyChannelBuilder.forTarget("ip:///" + String.join(",", endpoints))
+        NettyChannelBuilder builder = NettyChannelBuilder.forTarget("ip:///" + String.join(",", endpoints))
                 .defaultLoadBalancingPolicy("pick_first")
-                .usePlaintext()
-                .directExecutor()
-                .build();
+                .directExecutor();
+        // gRPC expects one name in the certificates of all members.
+        channel = env.hasTls()
+                ? builder.sslContext(Endpoints.grpcContext(env))
+                        .overrideAuthority(env.host(0))
+                        .build()
+                : builder.usePlaintext().build();
         key = ByteString.copyFromUtf8("c" + index);
     }
 

@@ -16,6 +16,7 @@ import dev.multipaxos.transport.netty.NettyOptions;
 import dev.multipaxos.transport.netty.NettyTransport;
 import dev.multipaxos.transport.netty.PaxosClient;
 import dev.multipaxos.transport.netty.SharedThreads;
+import dev.multipaxos.transport.netty.Tls;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.DataInputStream;
@@ -31,6 +32,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import peerbench.ApplyCost;
+import peerbench.Certificates;
 import peerbench.Client;
 import peerbench.Env;
 import peerbench.Handshake;
@@ -50,7 +52,6 @@ import peerbench.Replica;
  * <li>{@code lease=true} uses lease reads.
  * <li>{@code proved=true} makes a member trim its log as if it had already verified a snapshot by restoring that
  *     snapshot. The member then keeps no extra log slots as a fallback.
- * <li>{@code tls=true} encrypts all connections.
  * <li>{@code read} sets the freshness of reads: {@code quorum}, {@code age} (at most one second old), {@code bookmark}
  *     or {@code local}.
  * <li>{@code replicas=5} sets the number of replicas.
@@ -65,15 +66,22 @@ public final class PaxosPeer implements Peer {
     private SharedThreads fleet;
 
     @Override
+    public boolean supportsTls() {
+        return true;
+    }
+
+    @Override
     public String version() {
         return "0.1.0-SNAPSHOT";
     }
 
-    @Override
-    public void prepare(Env env) throws Exception {
-        if (env.flag("tls", false)) {
-            Certificates.make(env.dir(), env.replicas());
-        }
+    private static Tls tls(Certificates own) {
+        return Tls.pem(
+                        own.certificate().toPath(),
+                        own.key().toPath(),
+                        own.authority().toPath())
+                .withMembers("*.member.bench")
+                .withClients("*.client.bench");
     }
 
     @Override
@@ -171,8 +179,8 @@ public final class PaxosPeer implements Peer {
         if (env.number("inflight", 0) > 0) {
             builder.inFlight(env.number("inflight", 0), CLIENT_BYTES);
         }
-        if (env.flag("tls", false)) {
-            builder.tls(Certificates.of("client", env.dir()));
+        if (env.hasTls()) {
+            builder.tls(tls(Certificates.ofClient(env)));
         } else {
             ifSupported(() -> builder.insecure());
         }
@@ -235,8 +243,8 @@ public final class PaxosPeer implements Peer {
 
     private static NettyTransport transport(int id, Env env) {
         NettyOptions options = NettyOptions.defaults().withSharesThread(env.flag("shared", true));
-        return env.flag("tls", false)
-                ? NettyTransport.tls(Certificates.of("node-" + (id + 1), env.dir()), options)
+        return env.hasTls()
+                ? NettyTransport.tls(tls(Certificates.ofReplica(id, env)), options)
                 : ifSupported(() -> NettyTransport.insecure(options)).orElseGet(() -> NettyTransport.tcp(options));
     }
 

@@ -150,7 +150,9 @@ class RocksStoreTest {
         try (Table table = filled(store("a"), 100)) {
             table.checkpoint(checkpoint);
             Path corrupt = checkpoint.resolve(Table.corrupt(directory, ".sst").getFileName());
-            List<Path> others = Directories.list(checkpoint).stream().filter(file -> !file.equals(corrupt)).toList();
+            List<Path> others = Directories.list(checkpoint).stream()
+                    .filter(file -> !file.equals(corrupt))
+                    .toList();
             assertThat(others).anyMatch(StoreDirectory::isImmutable);
 
             table.verifyCheckpoint(checkpoint, others);

@@ -1,11 +1,11 @@
 package dev.multipaxos.sql;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static dev.multipaxos.sql.JdbcCluster.assertState;
 import static dev.multipaxos.sql.JdbcCluster.query;
 import static dev.multipaxos.sql.JdbcCluster.rows;
 import static dev.multipaxos.sql.JdbcCluster.update;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.multipaxos.sql.JdbcCluster.Route;
 import java.nio.file.Path;

@@ -128,7 +128,13 @@ class OperatorFailoverTest {
         fault = (address, request) -> kind.test(request)
                         && broken.updateAndGet(known -> known.isEmpty() ? address : known)
                                 .equals(address)
-                ? new AdminResponse(request.id(), response.status(), response.slot(), response.bytes(), response.checksum(), response.body())
+                ? new AdminResponse(
+                        request.id(),
+                        response.status(),
+                        response.slot(),
+                        response.bytes(),
+                        response.checksum(),
+                        response.body())
                 : request;
         return broken;
     }

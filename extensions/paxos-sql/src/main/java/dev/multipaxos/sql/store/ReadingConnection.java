@@ -140,7 +140,9 @@ public final class ReadingConnection extends JDBC4Connection {
     public void begin() throws SQLException {
         use();
         // The first read fixes the snapshot.
-        long version = Objects.requireNonNull(schemaVersion.first(List.of())).getCells(0).getInteger();
+        long version = Objects.requireNonNull(schemaVersion.first(List.of()))
+                .getCells(0)
+                .getInteger();
         if (version != schema) {
             queries.clear();
             nesting = null;

@@ -1,11 +1,10 @@
 package dev.multipaxos.operator.backup;
 
-import dev.multipaxos.operator.remote.SharedConnections;
-import java.util.ArrayDeque;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.operator.backup.SnapshotCopy.CopyAborted;
 import dev.multipaxos.operator.remote.AdminClient;
+import dev.multipaxos.operator.remote.SharedConnections;
 import dev.multipaxos.operator.remote.Waits;
 import dev.multipaxos.util.Delays;
 import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
@@ -13,6 +12,7 @@ import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
 import dev.multipaxos.wire.client.ClientMessage.Status;
 import dev.multipaxos.wire.proto.ClientProto.AdminRequest.Task;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.zip.CRC32C;
@@ -173,7 +173,8 @@ final class SnapshotDownload {
             partBytesMax = part.length();
             discardRequests();
         }
-        boolean isQuick = respondedNanos - asked.sentNanos() < requests.timeout().toNanos() / 8;
+        boolean isQuick =
+                respondedNanos - asked.sentNanos() < requests.timeout().toNanos() / 8;
         windowBytes = Math.clamp(isQuick ? 2L * windowBytes : windowBytes / 2, WINDOW_BYTES_MIN, windowBytesMax);
         return part;
     }

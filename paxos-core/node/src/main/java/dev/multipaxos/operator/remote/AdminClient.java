@@ -232,7 +232,10 @@ public record AdminClient(
                 : fields.getMaxBytes();
         MemberRoute route = routes.to(member);
         CompletableFuture<ClientMessage> sent = name == null && request.task() == Task.SNAPSHOT_PART
-                ? explained(member, shared.send(route.address(), route.hello(cluster, group), request::withId, responseBytes, timeout))
+                ? explained(
+                        member,
+                        shared.send(
+                                route.address(), route.hello(cluster, group), request::withId, responseBytes, timeout))
                 : exchange(member, route, request::withId, responseBytes);
         return sent.thenApply(response -> expect(member, response, AdminResponse.class));
     }
@@ -244,7 +247,8 @@ public record AdminClient(
                 .thenApply(response -> expect(host, response, AdminResponse.class));
     }
 
-    private CompletableFuture<ClientMessage> sendToHost(MemberRoute route, LongFunction<ClientMessage> request, long responseBytes) {
+    private CompletableFuture<ClientMessage> sendToHost(
+            MemberRoute route, LongFunction<ClientMessage> request, long responseBytes) {
         return shared.send(route.address(), route.hello(ANY_CLUSTER, NO_GROUP), request, responseBytes, timeout);
     }
 

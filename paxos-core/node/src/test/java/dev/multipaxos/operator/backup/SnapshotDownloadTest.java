@@ -1,10 +1,5 @@
 package dev.multipaxos.operator.backup;
 
-import dev.multipaxos.wire.client.ClientMessage.Status;
-import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
-import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
-import dev.multipaxos.wire.client.ClientCodec;
-import dev.multipaxos.wire.WireException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.multipaxos.bytes.Bytes;
@@ -12,6 +7,11 @@ import dev.multipaxos.operator.remote.AdminClient;
 import dev.multipaxos.operator.remote.MemberRoutes;
 import dev.multipaxos.operator.remote.SharedConnections;
 import dev.multipaxos.spi.Transport;
+import dev.multipaxos.wire.WireException;
+import dev.multipaxos.wire.client.ClientCodec;
+import dev.multipaxos.wire.client.ClientMessage.AdminRequest;
+import dev.multipaxos.wire.client.ClientMessage.AdminResponse;
+import dev.multipaxos.wire.client.ClientMessage.Status;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -81,11 +81,14 @@ class SnapshotDownloadTest {
                     }
                     throw new UnsupportedOperationException(method.getName());
                 });
-        AdminClient client =
-                new AdminClient(transport, new SharedConnections(transport), new MemberRoutes(), 1, null, 0, LONG, LONG);
+        AdminClient client = new AdminClient(
+                transport, new SharedConnections(transport), new MemberRoutes(), 1, null, 0, LONG, LONG);
         try (BackupLease lease = new BackupLease(client)) {
             SnapshotDownload download = new SnapshotDownload(
-                    client, lease, "db:1", new AdminResponse(1, Status.OK, 1, snapshot.length, (int) crc.getValue(), Bytes.EMPTY));
+                    client,
+                    lease,
+                    "db:1",
+                    new AdminResponse(1, Status.OK, 1, snapshot.length, (int) crc.getValue(), Bytes.EMPTY));
             while (!download.isDone()) {
                 received.write(download.read().toArray());
             }

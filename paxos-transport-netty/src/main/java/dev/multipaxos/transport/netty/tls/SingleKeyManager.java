@@ -1,6 +1,5 @@
 package dev.multipaxos.transport.netty.tls;
 
-import org.jspecify.annotations.Nullable;
 import java.net.Socket;
 import java.security.Principal;
 import java.security.PrivateKey;
@@ -8,6 +7,7 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Presents one key to every peer. The JDK's key managers need a key store, whose encryption with a password takes longer

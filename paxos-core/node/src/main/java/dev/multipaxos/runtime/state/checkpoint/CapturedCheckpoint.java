@@ -3,18 +3,13 @@ package dev.multipaxos.runtime.state.checkpoint;
 import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.Snapshot;
 import dev.multipaxos.runtime.base.loop.InterruptFlag;
-import dev.multipaxos.util.Directories;
 import dev.multipaxos.util.OwnerOnly;
 import dev.multipaxos.wire.stored.CheckpointManifest;
-import dev.multipaxos.wire.stored.CheckpointManifest.Item;
-import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**

@@ -1,7 +1,7 @@
 package dev.multipaxos.runtime.state.checkpoint;
 
-import dev.multipaxos.wire.stored.CheckpointManifest;
 import dev.multipaxos.util.Directories;
+import dev.multipaxos.wire.stored.CheckpointManifest;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

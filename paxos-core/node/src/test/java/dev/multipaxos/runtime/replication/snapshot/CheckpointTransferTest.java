@@ -1,6 +1,5 @@
 package dev.multipaxos.runtime.replication.snapshot;
 
-import java.nio.file.attribute.FileTime;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -27,6 +26,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -228,7 +228,8 @@ class CheckpointTransferTest implements TimeSource, TransferContext {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void silent_corruption_is_not_sent_and_makes_the_next_checkpoint_read_all_files(boolean isDeleted) throws IOException {
+    void silent_corruption_is_not_sent_and_makes_the_next_checkpoint_read_all_files(boolean isDeleted)
+            throws IOException {
         source.put("a", content(5_000));
         source.put("b", content(5_000));
         publish(1);

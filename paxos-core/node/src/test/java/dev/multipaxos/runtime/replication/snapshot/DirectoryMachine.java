@@ -1,12 +1,12 @@
 package dev.multipaxos.runtime.replication.snapshot;
 
-import java.util.ArrayList;
 import dev.multipaxos.CheckpointStateMachine;
 import dev.multipaxos.bytes.Bytes;
 import dev.multipaxos.util.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
