@@ -1,4 +1,4 @@
-# The functions that the four run.sh scripts share. Each script includes this file from its own directory.
+# The functions that the run.sh scripts share. Each script includes this file from its own directory.
 
 # build MODULES [MAVEN_ARGUMENT...]: builds the modules, such as core,paxos, and the library modules that they need.
 # Each module gets its own class path in target/lib. Nothing is installed in the local Maven repository.
