@@ -9,7 +9,7 @@ import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Makes the JVM compile AES-GCM. The JDK uses the processor's instructions for it only in code from the optimizing
- * compiler, and is fifty times slower without them. That compiler starts after thousands of calls, which a file of large
+ * compiler, and is many times slower without them. That compiler starts after thousands of calls, which a file of large
  * parts would reach only after gigabytes.
  */
 final class CipherWarmUp {
