@@ -16,6 +16,7 @@ create() {
   trap 'exit 1' HUP INT TERM
   cd "$work"
   unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS # They may name agents, ports or log files.
+  unset PAXOS_CONFIG # Its settings are those of another cluster.
   "$java" -Xmx256m $native -XX:TieredStopAtLevel=1 -XX:DumpLoadedClassList=classes -cp "$jar" \
     dev.multipaxos.tools.ArchiveTraining data "$command_class"
   "$java" -Xmx256m $native -Xshare:dump -XX:SharedClassListFile=classes -XX:SharedArchiveFile=archive -cp "$jar" \

@@ -28,8 +28,8 @@ import picocli.CommandLine;
 
 /**
  * The run from which {@code class-archive.sh} learns which classes to archive. It builds a command's help, and writes
- * through a temporary cluster with TLS on the loopback interface. The arguments are an empty data directory and the class of the
- * command.
+ * through a temporary cluster with TLS on the loopback interface. The arguments are an empty data directory and the
+ * class of the command.
  */
 final class ArchiveTraining {
     private static final int MEMBERS = 3;
@@ -90,7 +90,7 @@ final class ArchiveTraining {
                     .start()) {
                 client.propose(1L).join();
             }
-            if (command.getCommand() instanceof Paxos) {
+            if (arguments[1].equals(Paxos.class.getName())) {
                 Path file = Files.writeString(OwnerOnly.createFile(Path.of(arguments[0], "secret")), secret);
                 command.execute("status", "--at", addresses.getFirst(), "--secret-file", file.toString());
             }

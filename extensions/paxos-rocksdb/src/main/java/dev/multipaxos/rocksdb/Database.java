@@ -270,7 +270,7 @@ final class Database implements AutoCloseable {
         }
     }
 
-    /** Checks the checksums of some files. It reads all data if a table fails that check, or a blob file is among them. */
+    /** Checks the checksums of some files, or of all if a table fails that check or a blob file is among them. */
     void verify(List<Path> some) throws IOException {
         if (some.stream().anyMatch(StoreDirectory::isBlob)
                 || !some.stream().filter(StoreDirectory::isImmutable).allMatch(Database::isIntactTable)) {

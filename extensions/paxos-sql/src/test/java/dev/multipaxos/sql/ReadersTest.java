@@ -72,6 +72,17 @@ class ReadersTest {
     }
 
     @Test
+    void a_reused_connection_sees_the_state_of_its_begin_and_not_that_of_its_first_query() throws SQLException {
+        for (long i = 1; i < 4; i++) {
+            assertThat(read(connection -> {
+                        member.transact(sql -> sql.update("UPDATE t SET v = v + 1"));
+                        return first(connection, "SELECT v FROM t");
+                    }))
+                    .isEqualTo(i);
+        }
+    }
+
+    @Test
     void temporary_tables_and_attached_databases_are_not_visible_to_the_next_reader() throws SQLException {
         for (String sql : List.of("CREATE TEMP TABLE t AS SELECT 7 AS v", "ATTACH ':memory:' AS other")) {
             read(connection -> {

@@ -36,7 +36,7 @@ final class ReadServer implements AutoCloseable {
     private static final OneLineLog LOG = OneLineLog.of(ReadServer.class);
     private static final int PAGE_BYTES = 256 << 10;
 
-    /** How long a page may continue past the fetch size. Quick rows thus need few round trips, and slow ones no wait. */
+    /** How long a page may continue past the fetch size. Quick rows thus share round trips, and slow ones stream. */
     private static final long AHEAD_NANOS = 1_000_000;
 
     private static final int CURSORS_MAX = 256;

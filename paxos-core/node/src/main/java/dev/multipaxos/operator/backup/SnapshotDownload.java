@@ -90,13 +90,13 @@ final class SnapshotDownload {
     /** {@return the response with the next part} Also requests the later parts that fit into the window. */
     CompletableFuture<AdminResponse> request() {
         if (delayMillis > 0) {
-            request(CompletableFuture.runAsync(() -> {}, Delays.executor(delayMillis, TimeUnit.MILLISECONDS)));
+            requestAfter(CompletableFuture.runAsync(() -> {}, Delays.executor(delayMillis, TimeUnit.MILLISECONDS)));
             return requested.element().response();
         }
         startNanos = System.nanoTime();
         respondedNanos = startNanos;
         while (requested.isEmpty() || mayRequestAhead()) {
-            request(CompletableFuture.completedFuture(null));
+            requestAfter(CompletableFuture.completedFuture(true));
         }
         return requested.element().response();
     }
@@ -107,7 +107,7 @@ final class SnapshotDownload {
         return end < id.bytes() && end - offset <= windowBytes && requested.size() < AHEAD_MAX;
     }
 
-    private void request(CompletableFuture<?> after) {
+    private void requestAfter(CompletableFuture<?> after) {
         int bytes = Math.min(windowBytes, partBytesMax);
         AdminRequest request = new AdminRequest(AdminRequest.builder(Task.SNAPSHOT_PART)
                         .setSlot(id.slot())

@@ -20,9 +20,9 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends an operator's requests over connections that stay open: one per host for all of its groups, and one per node for
- * the parts of its snapshots. A member disconnects a client if too many responses are waiting to be sent to that client.
- * This class therefore limits the total size of the responses that it expects on each connection ({@link
+ * Sends an operator's requests over connections that stay open: one per host for all of its groups, and one per node
+ * for the parts of its snapshots. A member disconnects a client if too many responses are waiting to be sent to that
+ * client. This class therefore limits the total size of the responses that it expects on each connection ({@link
  * #WINDOW_BYTES}). Further requests wait in a queue. Thread-safe.
  */
 public final class SharedConnections {
@@ -32,8 +32,8 @@ public final class SharedConnections {
     private static final int RESPONSE_BYTES_MIN = 4 << 10;
 
     /**
-     * The maximum number of concurrent requests to a member if the transport cannot keep a connection open. Each request
-     * then opens its own connection.
+     * The maximum number of concurrent requests to a member if the transport cannot keep a connection open. Each
+     * request then opens its own connection.
      */
     private static final int ONE_SHOT_REQUESTS_MAX = 32;
 

@@ -10,8 +10,8 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Presents one key to every peer. The JDK's key managers need a key store, whose encryption with a password takes longer
- * than a handshake.
+ * Presents one key to every peer. The JDK's key managers need a key store, whose encryption with a password takes
+ * longer than a handshake.
  */
 final class SingleKeyManager extends X509ExtendedKeyManager {
     private static final String ALIAS = "key";

@@ -16,8 +16,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The hashes of a checkpoint's files. They outlive the checkpoint, so that the next one reads only the files that differ
- * in name, inode, size or time. A file that is corrupted later keeps its first hash, which its readers then check.
+ * The hashes of a checkpoint's files. They outlive the checkpoint, so that the next one reads only the files that
+ * differ in name, inode, size or time. A file that is corrupted later keeps its first hash, which its readers check.
  */
 final class CheckpointHashes {
     static final CheckpointHashes NONE = new CheckpointHashes();
