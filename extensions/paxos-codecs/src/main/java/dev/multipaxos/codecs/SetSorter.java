@@ -1,9 +1,11 @@
 package dev.multipaxos.codecs;
 
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.DeserializationContext;
@@ -55,7 +57,8 @@ final class SetSorter extends ValueSerializerModifier {
                     .map(element -> new Written(element, writer.writeValueAsString(element)))
                     .toArray(Written[]::new);
             Arrays.sort(elements, (one, other) -> one.text().compareTo(other.text()));
-            return Arrays.stream(elements).map(Written::element).toList();
+            // A type id can name the class of this list, so that class is part of the stored format.
+            return Arrays.stream(elements).map(Written::element).collect(Collectors.toCollection(ArrayList::new));
         }
 
         @Override

@@ -91,6 +91,9 @@ class SaveStoreTest {
         }
 
         assertThat(RecordingFile.readAllEvents(other.resolve("fsyncs")))
+                // The file also has the events of other tests' recordings.
+                .filteredOn(event ->
+                        event.getEventType().getName().equals("jdk.FileForce") && event.getString("path") != null)
                 .extracting(event -> Path.of(event.getString("path")).normalize())
                 .contains(root, StoreDirectory.savesOf(live));
         assertThat(StoreOwner.of(live)).isEqualTo(new StoreOwner(7, 1));
