@@ -18,7 +18,6 @@ import java.io.PrintWriter;
 import java.io.Writer;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -91,7 +90,7 @@ final class ArchiveTraining {
                 client.propose(1L).join();
             }
             if (arguments[1].equals(Paxos.class.getName())) {
-                Path file = Files.writeString(OwnerOnly.createFile(Path.of(arguments[0], "secret")), secret);
+                Path file = OwnerOnly.writeString(Path.of(arguments[0], "secret"), secret);
                 command.execute("status", "--at", addresses.getFirst(), "--secret-file", file.toString());
             }
         } finally {
