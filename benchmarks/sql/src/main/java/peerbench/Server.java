@@ -11,7 +11,9 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -23,6 +25,7 @@ final class Server {
     private static final boolean ROOT = "root".equals(System.getProperty("user.name"));
     private static final int NOBODY = 65534;
     private static final long LIMIT_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final Set<Integer> TAKEN_PORTS = ConcurrentHashMap.newKeySet();
 
     private final Process process;
     private final Path log;
@@ -84,11 +87,11 @@ final class Server {
                 + " is not on the PATH; see README.md for the packages to install and their locations");
     }
 
-    /** Returns a free port on 127.0.0.1. */
+    /** Returns a free port on 127.0.0.1 that no earlier call has returned. */
     @SuppressWarnings("AddressSelection") // The literal names the one address that the servers bind.
     static int freePort() throws IOException {
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
-            return socket.getLocalPort();
+            return TAKEN_PORTS.add(socket.getLocalPort()) ? socket.getLocalPort() : freePort();
         }
     }
 
