@@ -9,14 +9,20 @@ import java.net.HttpURLConnection;
 import java.net.URI;
 import java.security.GeneralSecurityException;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSocketFactory;
 import peerbench.Certificates;
 import peerbench.Env;
 
 /** The ways to reach etcd, with or without TLS. */
 final class Endpoints {
+    /** The measurement of a start polls etcd, and must not read the key stores each time. */
+    private static final Map<Certificates, SSLSocketFactory> SOCKETS = new ConcurrentHashMap<>();
+
     private Endpoints() {}
 
     static String url(String address, Env env) {
@@ -52,12 +58,16 @@ final class Endpoints {
         HttpURLConnection request = (HttpURLConnection)
                 URI.create(url(env.address(id, 0), env) + path).toURL().openConnection();
         if (request instanceof HttpsURLConnection secure) {
-            try {
-                secure.setSSLSocketFactory(Certificates.ofClient(env).context().getSocketFactory());
-            } catch (GeneralSecurityException e) {
-                throw new IllegalStateException("the client's certificate is unusable", e);
-            }
+            secure.setSSLSocketFactory(SOCKETS.computeIfAbsent(Certificates.ofClient(env), Endpoints::sockets));
         }
         return request;
+    }
+
+    private static SSLSocketFactory sockets(Certificates own) {
+        try {
+            return own.context().getSocketFactory();
+        } catch (IOException | GeneralSecurityException e) {
+            throw new IllegalStateException("the client's certificate is unusable", e);
+        }
     }
 }
