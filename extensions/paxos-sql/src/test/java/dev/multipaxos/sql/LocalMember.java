@@ -42,6 +42,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -408,6 +409,14 @@ public final class LocalMember implements AutoCloseable {
         @Override
         public long term() {
             return isLeader() ? term.get() : 0;
+        }
+
+        @Override
+        public boolean tryReadAtOnce(Consistency consistency, BooleanSupplier isCommitted) {
+            return stopped == null
+                    && !applyThread.isShutdown()
+                    && consistency == Consistency.LOCAL
+                    && isCommitted.getAsBoolean();
         }
 
         /** The test decides when to switch to format 2, so the member must not propose the upgrade itself. */

@@ -1,7 +1,9 @@
 package dev.multipaxos.service;
 
+import dev.multipaxos.Consistency;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +33,16 @@ public interface ServiceLink<C, R extends @Nullable Object> {
      */
     default long term() {
         return isLeader() ? 1 : 0;
+    }
+
+    /**
+     * Returns whether a read may begin on the calling thread, and if so counts it in the metrics. That needs a running
+     * node, and either a local read or a cluster of one member.
+     *
+     * @param isCommitted tells whether other threads can see the effects of all commands that have been applied
+     */
+    default boolean tryReadAtOnce(Consistency consistency, BooleanSupplier isCommitted) {
+        return false;
     }
 
     /** {@return whether the applied log records that every member supports feature level 8} */

@@ -338,6 +338,11 @@ public final class Sequencer implements AutoCloseable {
         }
     }
 
+    /** {@return whether the apply thread has the database} If it does not, all that it has applied is committed. */
+    public boolean isApplying() {
+        return applying;
+    }
+
     /** Like {@link #beginApply}, but returns false instead of disturbing a transaction. */
     public boolean tryBeginApply() {
         if (!mutex.tryLock()) {

@@ -407,6 +407,11 @@ public final class SqlStateMachine
             Readers.Opening opening,
             BiFunction<Consistency, Supplier<Readers.Reader>, CompletableFuture<Readers.Reader>> applyThread) {
         Supplier<Readers.Reader> begin = () -> opening.by(readers());
+        Cluster node = cluster;
+        if (node != null
+                && node.link().tryReadAtOnce(consistency, () -> !sequencer().isApplying())) {
+            return CompletableFuture.completedFuture(begin.get());
+        }
         Function<Supplier<Readers.Reader>, CompletableFuture<Readers.Reader>> betweenSlots =
                 read -> applyThread.apply(consistency, () -> {
                     store().commitDelayed();

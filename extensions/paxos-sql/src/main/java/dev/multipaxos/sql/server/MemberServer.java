@@ -42,7 +42,7 @@ public final class MemberServer implements Endpoint, AutoCloseable {
     public interface Database {
         Readers readers();
 
-        /** Begins a reader, on the apply thread unless the read is {@code LOCAL} and that thread is busy. */
+        /** Begins a reader, on the apply thread unless another thread would see a recent enough state. */
         CompletableFuture<Readers.Reader> beginRead(
                 Consistency consistency,
                 Readers.Opening opening,

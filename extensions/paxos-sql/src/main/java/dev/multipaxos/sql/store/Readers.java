@@ -25,9 +25,9 @@ import org.sqlite.SQLiteException;
 
 /**
  * A pool of read-only connections that run concurrently with the writer. Each reader sees the database as it was when
- * the reader began. Readers normally begin on the apply thread, between slots. A reader that began at any other moment
- * could miss a completed write, because a caller may get the write's result before the slot's SQLite transaction
- * commits. Once it has begun, a reader is owned by the thread that requested it.
+ * the reader began. A reader that begins during a slot could miss a completed write, because a caller may get the
+ * write's result before the slot's SQLite transaction commits. Readers then begin on the apply thread, after the slot.
+ * Once it has begun, a reader is owned by the thread that requested it.
  */
 public final class Readers {
     /**
@@ -192,15 +192,17 @@ public final class Readers {
     }
 
     private Reader begin(boolean mayRefuse) throws SQLException {
-        Reader reader = take(mayRefuse);
+        Reader reader;
+        synchronized (this) {
+            reader = take(mayRefuse);
+            open.add(reader);
+        }
         try {
             reader.connection.begin();
         } catch (SQLException e) {
             end(reader);
+            reader.close();
             throw e;
-        }
-        synchronized (this) {
-            open.add(reader);
         }
         return reader;
     }

@@ -50,6 +50,7 @@ public final class PendingReads implements Deadlines.Task {
     private final Applier apply;
     private final LeaseClock lease;
     private final LastReadIndex lastReadIndex;
+    private final LoneReadIndex loneReadIndex = new LoneReadIndex();
     private final long retryNanos;
     private final long pauseNanos;
 
@@ -137,6 +138,16 @@ public final class PendingReads implements Deadlines.Task {
             ready.add(read);
             apply.read(needed, bookmarked, PendingReads::always);
         }
+    }
+
+    /** Reports, before {@link #requestReadIndex}, whether this node leads and is {@linkplain LoneReadIndex alone}. */
+    public void setAlone(boolean isAlone) {
+        loneReadIndex.setAlone(isAlone, lastToken + 1);
+    }
+
+    /** {@return whether a local read is linearizable now} Any thread may call this. */
+    public boolean isLocalLinearizable() {
+        return loneReadIndex.isReachedBy(apply.finishedUpTo());
     }
 
     /** {@return whether a read index request is in flight} */
@@ -231,6 +242,7 @@ public final class PendingReads implements Deadlines.Task {
     public void readReady(long token, long slot, int self) {
         ReadIndexRound readIndexRound = inFlight.remove(token);
         if (readIndexRound != null) {
+            loneReadIndex.onConfirmed(token, slot);
             completeRound(readIndexRound, slot);
             readIndexRound
                     .requesters()

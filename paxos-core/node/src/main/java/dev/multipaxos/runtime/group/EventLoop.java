@@ -55,7 +55,7 @@ public final class EventLoop {
     private final BooleanSupplier mayReadFromQuorum = this::mayReadFromQuorum; // allocated once, not per turn
 
     private Participation participation = Participation.FULL;
-    private @Nullable CallsAwaitingJoin awaitingJoin; // null once the member may serve calls
+    private volatile @Nullable CallsAwaitingJoin awaitingJoin; // null once the member may serve calls
     private List<LoopEvent<? super EventDispatcher>> arrived = List.of(); // the events that this turn is delivering
     private int delivered; // how many of them it has begun to deliver
     private long reportedExecuted;
@@ -93,7 +93,7 @@ public final class EventLoop {
         awaitingJoin = new CallsAwaitingJoin(join, deadlines);
     }
 
-    /** {@return whether calls still wait because the node is joining} */
+    /** {@return whether calls still wait because the node is joining} Any thread may call this. */
     public boolean holdsCalls() {
         return awaitingJoin != null;
     }
@@ -160,13 +160,15 @@ public final class EventLoop {
         if (hasLeases) {
             updateTime(); // the time must be read after all these events have arrived
         }
-        if (awaitingJoin != null && awaitingJoin.releaseTo(eventDispatcher)) {
+        CallsAwaitingJoin held = awaitingJoin;
+        if (held != null && held.releaseTo(eventDispatcher)) {
+            held = null;
             awaitingJoin = null;
         }
         boolean hasOthers = false;
         while (delivered < arrived.size()) {
             LoopEvent<? super EventDispatcher> loopEvent = arrived.get(delivered++);
-            if (awaitingJoin == null || !awaitingJoin.hold(loopEvent)) {
+            if (held == null || !held.hold(loopEvent)) {
                 loopEvent.deliverTo(eventDispatcher);
             }
             boolean isFrame = loopEvent instanceof PeerGate.PeerFrame;
@@ -244,6 +246,12 @@ public final class EventLoop {
                 && parts.peers().network.connected().stream().allMatch(parts.peers().network::hasAnnounced);
     }
 
+    private boolean isAlone() {
+        return replica.register().isOnly(replica.self())
+                && replica.isLeader()
+                && parts.peers().network.connected().isEmpty();
+    }
+
     private boolean mayRunProtocol() {
         return parts.peers().bootstrapBarrier.isDone() && !participation.holdsSoleMember();
     }
@@ -255,6 +263,7 @@ public final class EventLoop {
             parts.apply().proposals.submit(leadership, nowNanos);
         }
         parts.calls().forwarder.flush(leadership.leader(), nowNanos);
+        parts.protocol().reads.setAlone(isAlone());
         parts.protocol().reads.requestReadIndex(driver, mayReadFromQuorum, nowNanos);
         if (admissionControl.holdsProposals(nowNanos)) {
             parts.calls().batcher.blocked(nowNanos);

@@ -65,6 +65,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
@@ -367,6 +368,18 @@ public final class GroupRuntime<C, R> {
     /** Implements {@link dev.multipaxos.service.ServiceLink#isOutOfSpace}. */
     public boolean isOutOfSpace() {
         return assembly.admissionControl().isOutOfSpace();
+    }
+
+    /** Implements {@link dev.multipaxos.service.ServiceLink#tryReadAtOnce}. */
+    public boolean tryReadAtOnce(Consistency consistency, BooleanSupplier isCommitted) {
+        boolean mayRead = ending.get() == null
+                && !assembly.loop().holdsCalls()
+                && (consistency == Consistency.LOCAL || assembly.reads().isLocalLinearizable())
+                && isCommitted.getAsBoolean();
+        if (mayRead) {
+            meters.report(meter -> meter.readAnswered(consistency, 0));
+        }
+        return mayRead;
     }
 
     /** Implements {@link dev.multipaxos.service.ServiceLink#isLeader}. */

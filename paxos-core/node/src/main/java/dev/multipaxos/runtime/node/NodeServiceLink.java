@@ -1,5 +1,6 @@
 package dev.multipaxos.runtime.node;
 
+import dev.multipaxos.Consistency;
 import dev.multipaxos.PaxosException;
 import dev.multipaxos.StateMachine;
 import dev.multipaxos.runtime.base.loop.InterruptFlag;
@@ -11,6 +12,7 @@ import dev.multipaxos.service.ServiceLink;
 import dev.multipaxos.wire.FeatureLevels;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -75,6 +77,12 @@ final class NodeServiceLink<C, R> implements ServiceLink<C, R> {
     public long term() {
         GroupRuntime<C, R> running = node;
         return running == null ? 0 : running.term();
+    }
+
+    @Override
+    public boolean tryReadAtOnce(Consistency consistency, BooleanSupplier isCommitted) {
+        GroupRuntime<C, R> running = node;
+        return running != null && running.tryReadAtOnce(consistency, isCommitted);
     }
 
     @Override
