@@ -18,6 +18,7 @@ import tools.jackson.core.StreamWriteConstraints;
 import tools.jackson.core.StreamWriteFeature;
 import tools.jackson.core.json.JsonFactory;
 import tools.jackson.core.json.JsonWriteFeature;
+import tools.jackson.core.util.JsonRecyclerPools;
 import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.DatabindContext;
 import tools.jackson.databind.DeserializationFeature;
@@ -113,6 +114,8 @@ final class StoredFormat {
         limits.accept(defaults);
         StreamReadConstraints reading = defaults.build();
         JsonFactory factory = JsonFactory.builder()
+                // Jackson's default pool is shared, and takes a sixth of the time for a small value.
+                .recyclerPool(JsonRecyclerPools.threadLocalPool())
                 .streamReadConstraints(reading)
                 .streamWriteConstraints(StreamWriteConstraints.builder()
                         .maxNestingDepth(reading.getMaxNestingDepth())

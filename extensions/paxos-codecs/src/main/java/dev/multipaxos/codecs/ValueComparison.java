@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -62,12 +63,14 @@ final class ValueComparison {
             return null;
         } else if (proposed == null) {
             return Difference.of(null, decoded);
+        } else if (isPlain(proposed) && proposed.equals(decoded)) {
+            return null;
         } else if (proposed instanceof JsonNode || decoded instanceof JsonNode) {
             return proposed.equals(decoded) ? null : compare(withoutNodes(proposed), withoutNodes(decoded));
         } else if (decoded == null || becamePlain(proposed, decoded)) {
             return compareConverted(proposed, decoded);
-        } else if (proposed instanceof String || proposed instanceof Long || proposed instanceof Integer) {
-            return proposed.equals(decoded) ? null : Difference.of(proposed, decoded);
+        } else if (isPlain(proposed)) {
+            return Difference.of(proposed, decoded);
         } else if (proposed instanceof BigDecimal one && decoded instanceof BigDecimal other) {
             // The conversion through a Double can add a zero, as in 1.0E-5, but it must not remove one.
             return one.compareTo(other) == 0 && one.scale() <= other.scale() ? null : Difference.of(one, other);
@@ -258,16 +261,46 @@ final class ValueComparison {
     }
 
     private @Nullable Difference compareSets(Collection<?> proposed, Collection<?> decoded) {
-        return compareEntries(withoutValues(proposed), withoutValues(decoded), false);
+        return decoded instanceof HashSet<?> table && hasOnlyPlainKeysOf(proposed, table)
+                ? null
+                : compareEntries(withoutValues(proposed), withoutValues(decoded), false);
     }
 
     private @Nullable Difference compareMaps(Map<?, ?> proposed, Map<?, ?> decoded) {
         if (decoded.size() < proposed.size()) {
             return Difference.ofMerged("map", proposed.size(), decoded.size());
+        } else if (decoded.size() > proposed.size()) {
+            return Difference.of(proposed, decoded);
+        } else if (!(decoded instanceof HashMap) || !hasOnlyPlainKeysOf(proposed.keySet(), decoded.keySet())) {
+            return compareEntries(entries(proposed), entries(decoded), true);
         }
-        return proposed.size() == decoded.size()
-                ? compareEntries(entries(proposed), entries(decoded), true)
-                : Difference.of(proposed, decoded);
+        for (Map.Entry<?, ?> entry : proposed.entrySet()) {
+            Difference difference = compareValues(entry.getKey(), entry.getValue(), decoded.get(entry.getKey()));
+            if (difference != null) {
+                return difference;
+            }
+        }
+        return null;
+    }
+
+    /** {@return whether all keys are in a hash table, and are of a class for which {@code equals} is exact} */
+    private static boolean hasOnlyPlainKeysOf(Collection<?> keys, Set<?> table) {
+        for (Object key : keys) {
+            if (!isPlain(key) || !table.contains(key)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static boolean isPlain(@Nullable Object value) {
+        return value instanceof String || value instanceof Long || value instanceof Integer;
+    }
+
+    private @Nullable Difference compareValues(
+            @Nullable Object key, @Nullable Object proposed, @Nullable Object decoded) {
+        Difference difference = compare(proposed, decoded);
+        return difference == null ? null : difference.below("[" + Difference.shortText(key) + "]");
     }
 
     /** An entry of a map, or an element of a set. */
@@ -319,9 +352,10 @@ final class ValueComparison {
             if (difference != null) {
                 return difference.below(isMap ? "[a key]" : "[an element]");
             }
-            difference = compare(entry.value(), decoded.get(i).value());
+            difference =
+                    compareValues(entry.key(), entry.value(), decoded.get(i).value());
             if (difference != null) {
-                return difference.below("[" + Difference.shortText(entry.key()) + "]");
+                return difference;
             }
         }
         return null;
