@@ -215,8 +215,8 @@ public final class HostClient implements AutoCloseable {
         }
 
         /**
-         * Sets the timeout for connecting. The handshake that follows has a separate timeout of the same length. The
-         * default is 2 s.
+         * Sets the timeout for connecting. The handshake that follows has a separate timeout of the same length, which
+         * grows up to fourfold while TLS handshakes time out. The default is 2 s.
          */
         public Builder connectDeadline(Duration connectDeadline) {
             delegate.connectDeadline(connectDeadline);

@@ -236,8 +236,8 @@ public final class PaxosClient<C, R extends @Nullable Object> implements RemoteG
         }
 
         /**
-         * Sets the timeout for connecting. The handshake that follows has a separate timeout of the same length. The
-         * default is 2 s.
+         * Sets the timeout for connecting. The handshake that follows has a separate timeout of the same length, which
+         * grows up to fourfold while TLS handshakes time out. The default is 2 s.
          */
         public Builder<C, R> connectDeadline(Duration connectDeadline) {
             this.connectDeadline = Objects.requireNonNull(connectDeadline, "connectDeadline");

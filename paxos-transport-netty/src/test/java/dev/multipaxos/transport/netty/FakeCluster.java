@@ -36,6 +36,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -79,7 +80,14 @@ public final class FakeCluster implements AutoCloseable {
     /** Computes the leader's response to a membership change request. Null means that the leader does not respond. */
     public volatile Function<ChangeRequest, @Nullable ChangeStatus> changeHandler = changeRequest -> null;
 
+    private final Supplier<NettyTransport> transports;
+
     public FakeCluster(int size) throws IOException {
+        this(size, NettyTransport::tcp);
+    }
+
+    FakeCluster(int size, Supplier<NettyTransport> transports) throws IOException {
+        this.transports = transports;
         for (int id = 1; id <= size; id++) {
             members.put(id, new Member(id, StablePorts.next()));
         }
@@ -169,7 +177,7 @@ public final class FakeCluster implements AutoCloseable {
     public final class Member implements Receiver {
         final int id;
         final int port;
-        public final NettyTransport transport = NettyTransport.tcp();
+        public final NettyTransport transport = transports.get();
         final List<Long> connections = new ArrayList<>();
         private final List<Result> late = new ArrayList<>();
         volatile ResponseMode responseMode = ResponseMode.ANSWERS;

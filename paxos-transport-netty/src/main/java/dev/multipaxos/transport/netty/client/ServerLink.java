@@ -233,6 +233,7 @@ public class ServerLink implements ServerConnection.Listener, ConnectionUser, Ro
             lastError = null;
             fullSinceNanos = null;
             connector.foreignServers().onResult();
+            connector.handshakeDeadline().onResult();
         }
     }
 

@@ -147,7 +147,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
         if (tls != null) {
             tlsContext = tls;
             isOutboundTls = true;
-            channel.pipeline().addLast(tls.outboundHandler(channel.alloc()));
+            channel.pipeline().addLast(tls.outboundHandler());
         }
         channel.pipeline().addLast(decoder, this);
     }
@@ -244,7 +244,7 @@ public abstract class Connection extends ChannelInboundHandlerAdapter {
     }
 
     /** {@return whether this side has closed the connection because the handshake took too long} */
-    protected final boolean hasHandshakeTimedOut() {
+    public final boolean hasHandshakeTimedOut() {
         return hasHandshakeTimedOut;
     }
 

@@ -219,8 +219,8 @@ public final class Certificates extends TlsContext {
     }
 
     @Override
-    SslContexts contexts() {
-        return loadedTlsContext.contexts();
+    SslEngines engines() {
+        return loadedTlsContext.engines();
     }
 
     @Override

@@ -17,7 +17,7 @@ public record LoadedTlsContext(
         Credentials credentials,
         CertificateNames names,
         DiagnosticTrustManager diagnosticTrustManager,
-        SslContexts contexts) {
+        SslEngines engines) {
 
     private static final String CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
     private static final String ANY_USAGE = "2.5.29.37.0";
@@ -35,9 +35,9 @@ public record LoadedTlsContext(
                 CertificateNames.own(credentials.certificate(), files.certificateFile(), settings.accepted());
         try {
             DiagnosticTrustManager diagnosticTrustManager = new DiagnosticTrustManager(credentials.authorities());
-            SslContexts contexts =
-                    SslContexts.of(credentials.key(), credentials.chain(), diagnosticTrustManager, PROTOCOLS);
-            return new LoadedTlsContext(credentials, names, diagnosticTrustManager, contexts);
+            SslEngines engines =
+                    new SslEngines(credentials.key(), credentials.chain(), diagnosticTrustManager, PROTOCOLS);
+            return new LoadedTlsContext(credentials, names, diagnosticTrustManager, engines);
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException("cannot set up TLS with " + files.paths() + ": " + e.getMessage(), e);
         }

@@ -12,7 +12,7 @@ import java.util.Objects;
 public final class SharedKeyContext extends TlsContext {
 
     private final SharedKey presented;
-    private final SslContexts contexts;
+    private final SslEngines engines;
 
     /** Derives the keys. The parameters are those of {@link Certificates#load}. */
     public static SharedKeyContext load(List<? extends SharedKey> keys, TlsPolicy policy, String threadPrefix)
@@ -26,7 +26,7 @@ public final class SharedKeyContext extends TlsContext {
         try {
             KeyPair pair = Ed25519.keys(presented.seed());
             List<X509Certificate> chain = List.of(DerivedCertificate.create(presented.identity(), pair));
-            contexts = SslContexts.of(pair.getPrivate(), chain, new SharedKeyTrustManager(keys), "TLSv1.3");
+            engines = new SslEngines(pair.getPrivate(), chain, new SharedKeyTrustManager(keys), "TLSv1.3");
         } catch (GeneralSecurityException | IllegalStateException e) {
             throw new IOException("cannot set up TLS with the secret or token: " + e.getMessage(), e);
         }
@@ -42,8 +42,8 @@ public final class SharedKeyContext extends TlsContext {
     }
 
     @Override
-    SslContexts contexts() {
-        return contexts;
+    SslEngines engines() {
+        return engines;
     }
 
     @Override

@@ -1,13 +1,10 @@
 package dev.multipaxos.transport.netty.tls;
 
 import dev.multipaxos.spi.CertificateStatus;
-import io.netty.buffer.ByteBufAllocator;
-import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import java.security.cert.X509Certificate;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntSupplier;
-import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
@@ -28,8 +25,8 @@ public abstract sealed class TlsContext implements AutoCloseable permits Certifi
         this.threads = new TlsThreads(threadPrefix + "-tls");
     }
 
-    /** {@return the contexts for new connections} */
-    abstract SslContexts contexts();
+    /** {@return the engines for new connections} */
+    abstract SslEngines engines();
 
     /** {@return the identity in a certificate that has passed the handshake} */
     abstract PeerIdentity identify(X509Certificate trusted);
@@ -65,22 +62,19 @@ public abstract sealed class TlsContext implements AutoCloseable permits Certifi
     }
 
     /** {@return the TLS handler for an inbound connection} */
-    final SslHandler inboundHandler(ByteBufAllocator allocator) {
-        return handler(contexts().inbound(), allocator);
+    final SslHandler inboundHandler() {
+        return handler(false);
     }
 
     /** {@return the TLS handler for an outbound connection} */
-    public final SslHandler outboundHandler(ByteBufAllocator allocator) {
-        return handler(contexts().outbound(), allocator);
+    public final SslHandler outboundHandler() {
+        return handler(true);
     }
 
-    private SslHandler handler(SslContext context, ByteBufAllocator allocator) {
+    private SslHandler handler(boolean isOutbound) {
         AtomicBoolean hasFailed = new AtomicBoolean();
-        SslHandler handler = context.newHandler(allocator, threads.unless(hasFailed::get));
+        SslHandler handler = new SslHandler(engines().create(isOutbound), threads.unless(hasFailed::get));
         var unused = handler.handshakeFuture().addListener(done -> hasFailed.set(!done.isSuccess()));
-        SSLParameters parameters = handler.engine().getSSLParameters();
-        parameters.setEndpointIdentificationAlgorithm(""); // The node's identity is verified instead of its host name.
-        handler.engine().setSSLParameters(parameters);
         handler.setHandshakeTimeoutMillis(0); // The connection's handshake deadline also covers the TLS handshake.
         handler.setCloseNotifyFlushTimeoutMillis(CLOSE_NOTIFY_MILLIS_MAX);
         return handler;

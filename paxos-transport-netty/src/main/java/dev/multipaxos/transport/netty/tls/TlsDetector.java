@@ -26,7 +26,7 @@ public final class TlsDetector extends ByteToMessageDecoder {
             return;
         }
         if (FrameDecoder.beginsWithTls(in)) {
-            context.pipeline().replace(this, null, tlsContext.inboundHandler(context.alloc()));
+            context.pipeline().replace(this, null, tlsContext.inboundHandler());
         } else {
             context.pipeline().remove(this);
         }

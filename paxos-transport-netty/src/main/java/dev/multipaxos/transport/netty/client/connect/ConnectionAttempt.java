@@ -81,7 +81,7 @@ public final class ConnectionAttempt implements ServerConnection.Listener {
         dialer.connect(
                 resolved,
                 channel -> {
-                    ServerConnection made = new ServerConnection(member, channel, dialer.settings(), link, this);
+                    ServerConnection made = new ServerConnection(member, channel, dialer, link, this);
                     connection = made;
                     made.installOutbound(channel, usesTls ? dialer.settings().tlsContext() : null);
                 },
@@ -193,6 +193,9 @@ public final class ConnectionAttempt implements ServerConnection.Listener {
 
     @Override
     public void onClosed(ServerConnection closed) {
+        if (usesTls && closed.hasHandshakeTimedOut()) {
+            dialer.handshakeDeadline().onTimeout();
+        }
         if (retriesInPlaintext) {
             retriesInPlaintext = false;
             usesTls = false;

@@ -21,6 +21,7 @@ public class Dialer {
     private final EventLoop loop;
     private final Resolver resolver;
     private final Reachability reachability;
+    private final HandshakeDeadline handshakeDeadline;
 
     public Dialer(ClientSettings settings, EventLoops loops, EventLoop loop, Resolver resolver) {
         this.settings = settings;
@@ -28,6 +29,7 @@ public class Dialer {
         this.loop = loop;
         this.resolver = resolver;
         this.reachability = new Reachability();
+        this.handshakeDeadline = new HandshakeDeadline(settings.connectDeadline());
     }
 
     /** Creates a dialer that shares everything with another, including what is known about the network. */
@@ -37,6 +39,7 @@ public class Dialer {
         this.loop = other.loop;
         this.resolver = other.resolver;
         this.reachability = other.reachability;
+        this.handshakeDeadline = other.handshakeDeadline;
     }
 
     public ClientSettings settings() {
@@ -49,6 +52,10 @@ public class Dialer {
 
     public Reachability reachability() {
         return reachability;
+    }
+
+    public HandshakeDeadline handshakeDeadline() {
+        return handshakeDeadline;
     }
 
     public long nanoTime() {

@@ -55,15 +55,11 @@ public final class ServerConnection extends Connection {
 
     /** Creates a connection that asks for a member, or for the member at the address if the id is 0. */
     public ServerConnection(
-            int requestedMember,
-            Channel channel,
-            ClientSettings settings,
-            @Nullable ConnectionUser link,
-            Listener listener) {
-        super(settings.connectDeadline(), NettyOptions.defaults().pingInterval());
+            int requestedMember, Channel channel, Dialer dialer, @Nullable ConnectionUser link, Listener listener) {
+        super(dialer.handshakeDeadline().get(), NettyOptions.defaults().pingInterval());
         this.requestedMember = requestedMember;
         this.channel = channel;
-        this.settings = settings;
+        this.settings = dialer.settings();
         this.link = link;
         this.listener = listener;
     }

@@ -146,7 +146,7 @@ final class NearestMemberSelector implements ServerLink.Choice {
                     address,
                     channel -> {
                         channels.add(channel);
-                        new ServerConnection(0, channel, settings, null, new Runner(server))
+                        new ServerConnection(0, channel, connector, null, new Runner(server))
                                 .installOutbound(channel, settings.tlsContext());
                     },
                     cause -> drop());
