@@ -47,10 +47,19 @@ public final class Paxos extends Program {
      * @param arguments the command line, as described by {@code --help}
      */
     public static void main(String[] arguments) {
-        if (arguments.length > 0 && arguments[0].equals("sql")) {
+        String first = arguments.length == 0 ? "" : arguments[0];
+        Class<?>[] named = Arrays.stream(
+                        Paxos.class.getAnnotation(Command.class).subcommands())
+                .filter(command -> command.getAnnotation(Command.class).name().equals(first))
+                .toArray(Class<?>[]::new);
+        if (first.equals("sql")) {
             SqlCommand.run("paxos sql", Arrays.copyOfRange(arguments, 1, arguments.length));
         } else {
-            run(new Paxos(), arguments);
+            run(named.length == 0 ? new Paxos() : new WithoutCommands(), arguments, named);
         }
     }
+
+    /** The parent of one named command. Reading the options of all commands would delay its start. */
+    @Command(name = "paxos", versionProvider = Program.Version.class)
+    static final class WithoutCommands extends Program {}
 }

@@ -42,16 +42,17 @@ abstract class Program implements Runnable {
     }
 
     /** Runs a program and exits the process. */
-    static void run(Program program, String[] arguments) {
+    static void run(Program program, String[] arguments, Class<?>... moreCommands) {
         // Logging is deliberately off. The failure message contains all the information that the user needs.
         System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
         System.setProperty("slf4j.internal.verbosity", "ERROR");
+        System.setProperty("io.netty.jfr.enabled", "false"); // Netty would start Flight Recorder during a backup.
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
-        System.exit(commandLine(program).setOut(out).setErr(err).execute(arguments));
+        System.exit(commandLine(program, moreCommands).setOut(out).setErr(err).execute(arguments));
     }
 
-    static CommandLine commandLine(Program program) {
+    static CommandLine commandLine(Program program, Class<?>... moreCommands) {
         IParameterExceptionHandler wrong = (failure, arguments) -> {
             printError(failure.getCommandLine(), failure.getMessage() + advice(failure));
             return CommandFailed.USAGE;
@@ -61,8 +62,11 @@ abstract class Program implements Runnable {
             printError(line, String.valueOf(known.getMessage()));
             return known.exitCode();
         };
-        return new CommandLine(program)
-                .setCaseInsensitiveEnumValuesAllowed(true)
+        CommandLine root = new CommandLine(program);
+        for (Class<?> command : moreCommands) {
+            root.addSubcommand(command);
+        }
+        return root.setCaseInsensitiveEnumValuesAllowed(true)
                 .setUsageHelpWidth(100)
                 .setParameterExceptionHandler(wrong)
                 .setExecutionExceptionHandler(failed);
