@@ -5,10 +5,7 @@
 set -eu
 cd "$(dirname "$0")"
 commit=
-parts='remote embedded start minute failures groups sql ranges links fleet idle'
-earlier=testing/compatibility/src/test/earlier
-release=$(tail -n 1 ../$earlier/releases.txt)
-previous=../../$earlier/$release
+parts='remote embedded start minute failures returning features groups sql ranges links fleet idle'
 
 refuse() {
     echo "publish.sh: $*" >&2
@@ -29,9 +26,9 @@ if [ $# -gt 0 ]; then
         refuse "the library has changed since $commit, so all parts must be measured again"
 fi
 
-../bin/earlier-version "$release"
 (cd .. && mvn -q -B -ntp -Pcomparisons -Dmaven.test.skip -Dmaven.javadoc.skip -am package \
     -pl "$(printf ':peerbench-%s,' paxos ideal aeron etcd jgroups jraft microraft ratis zookeeper groups sql ranges)benchmarks")
+features/run.sh build
 
 if [ $# -eq 0 ]; then
     set -- $parts
@@ -55,36 +52,57 @@ run() {
     "$directory/run.sh" "$@" "--results=$results"
 }
 
-rounds='--together --warmup=2 --rounds=5 --settle=0.2 --measure=1 --slices=100'
-starters='paxos@embedded paxos:aot=true@embedded jgroups@embedded jraft@embedded ratis@embedded etcd'
+# secure ARGUMENT...: runs peers, with TLS for each variant that supports it and does not say otherwise.
+secure() {
+    for argument; do
+        shift
+        case $argument in
+            --* | fleet | ideal* | aeron* | microraft* | *tls=*) ;;
+            *) argument=$(echo "$argument" | sed -E -e 's/^([a-z]+):/\1:tls=true,/' -e t -e 's/^[a-z]+/&:tls=true/') ;;
+        esac
+        set -- "$@" "$argument"
+    done
+    run peers "$@"
+}
+
+rounds='--together --warmup=2 --rounds=3 --settle=0.2 --measure=1 --slices=60'
+starters='paxos@embedded jgroups@embedded jraft@embedded ratis@embedded etcd'
 
 remote() {
-    run peers $rounds --steps=w512,w512c16,w1 --idle=15 paxos paxos:control=true "paxos:jars=$previous" ideal \
-        jraft ratis etcd || return
+    secure $rounds --steps=w512,w512c16,w1 --idle=15 paxos paxos:control=true ideal jraft ratis etcd || return
     # Aeron polls while it is idle, which would disturb the others.
-    run peers $rounds --steps=w512,w512c16,w1 aeron:sync=1
+    secure $rounds --steps=w512,w512c16,w1 aeron:sync=1
 }
 
 embedded() {
-    run peers $rounds --steps=w512,w1 paxos:steps=w512+r64+w1@embedded ideal@embedded \
-        ideal:log=inline,steps=w1@embedded ideal:log=none,steps=r64@embedded jgroups:steps=w512+r64+w1@embedded \
-        microraft:store=sqlite@allinone paxos:lease=true,steps=r64@embedded paxos:inline=60,steps=w512@embedded \
-        paxos:tier=1@embedded jraft@embedded ratis:election=5000@embedded
+    secure $rounds --steps=w512,w1 paxos:steps=w512+w16k64+r64+w1@embedded \
+        paxos:tls=false,steps=w512+w16k64+w1@embedded ideal@embedded ideal:log=none,steps=r64@embedded \
+        jgroups:steps=w512+w16k64+r64+w1@embedded microraft:store=sqlite@allinone paxos:lease=true,steps=r64@embedded \
+        paxos:tier=1@embedded jraft:steps=w512+w16k64+w1@embedded ratis:election=5000@embedded
 }
 
 start() {
-    run peers --what=start --rounds=6 --measure=0 $starters paxos:cds=true@embedded
+    secure --what=start --rounds=3 --measure=0 $starters paxos:cds=true@embedded paxos:aot=true@embedded
 }
 
 minute() {
-    run peers --what=start --rounds=3 --measure=60 $starters paxos:tier=1@embedded
+    secure --what=start --rounds=3 --measure=60 $starters paxos:tier=1@embedded
 }
 
 failures() {
-    run peers --what=failover --rounds=3 --window=4.5 paxos &&
-        run peers --what=failover --rounds=3 --window=7 jgroups@embedded jraft ratis etcd:connect=any \
+    secure --what=failover --rounds=3 --window=4.5 paxos &&
+        secure --what=failover --rounds=3 --window=7 jgroups@embedded jraft ratis etcd:connect=any \
             zookeeper:connect=any &&
-        run peers --what=recovery --rounds=1 --count=500000 paxos
+        secure --what=recovery --rounds=1 --count=500000 paxos
+}
+
+returning() {
+    secure fleet --clients=300 --idle=0 --warmup=3 --measure=1 --rounds=3 paxos etcd &&
+        ! grep -E ' aborted=|=Infinity' "$results"
+}
+
+features() {
+    run features bulk bulk-tls move checkpoint jdbc import ranges json
 }
 
 groups() {
@@ -95,7 +113,7 @@ groups() {
 # transfers DIRECTORY SYSTEM...: the JIT compilers get priority, which shortens the warm-up. They rest in a warm slice.
 transfers() (
     export JAVA_TOOL_OPTIONS='-XX:ThreadPriorityPolicy=1 -XX:CompilerThreadPriority=-15'
-    run "$@" --together --warmup=2 --rounds=100 --settle=0.15 --measure=0.08 --clients=64,1
+    run "$@" --together --warmup=2 --rounds=60 --settle=0.15 --measure=0.08 --clients=64,1
 )
 
 sql() {
@@ -125,7 +143,7 @@ for part; do
     results=$PWD/target/publish-$part.txt began=$(date +%s)
     rm -f "$results"
     if "$part"; then
-        sed -E -e 's/jars=[^ @]*/jars=previous/' -e 's/[:,]steps=[^ @]*//' "$results" > "published/$part.txt"
+        sed -E -e 's/[:,]steps=[^ @]*//' -e 's/tls=true,//' -e 's/:tls=true//' "$results" > "published/$part.txt"
         if [ -n "$commit" ] && [ "$commit" != "$(git rev-parse --short HEAD)" ]; then
             sed -i "/^The part \`$part\` /d" published/run.txt
             echo "The part \`$part\` was measured with the same library and the benchmark of" \

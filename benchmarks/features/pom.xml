@@ -15,7 +15,7 @@
   <dependencies>
     <dependency>
       <groupId>peerbench</groupId>
-      <artifactId>peerbench-sql</artifactId>
+      <artifactId>peerbench-ranges</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>

@@ -1,22 +1,12 @@
 package peerbench;
 
-import static java.nio.file.StandardOpenOption.CREATE;
-import static java.nio.file.StandardOpenOption.WRITE;
 import static peerbench.Pairs.timed;
 
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
-import java.nio.channels.ServerSocketChannel;
-import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.FutureTask;
 
 /** Times the {@code paxos} command and a new member on a large state. Each of them starts in a new JVM. */
 final class BulkTimes {
@@ -50,10 +40,8 @@ final class BulkTimes {
             pairs.once("status" + suffix, paxos("status" + cluster), paxos("--version"));
             String backup = "backup --to backup" + cluster + (encrypts ? " --keys " + BulkMember.KEYS : "");
             pairs.once(
-                    "backup" + suffix,
-                    afterDeleting("backup", paxos(backup)),
-                    afterDeleting("copy", timed(this::copy)));
-            pairs.once("member" + suffix, () -> addMember(members), afterDeleting("copy", timed(this::copy)));
+                    "backup" + suffix, afterDeleting("backup", paxos(backup)), SocketCopy.of(folder.resolve("plain")));
+            pairs.once("member" + suffix, () -> addMember(members), SocketCopy.of(folder.resolve("plain")));
         } finally {
             members.kill();
         }
@@ -65,6 +53,9 @@ final class BulkTimes {
                     "restore",
                     afterDeleting("restored", paxos(restore + " backup" + keys)),
                     afterDeleting("restored", paxos(restore + " plain")));
+        } else {
+            String recover = "recover member1 --to recovered --node 1 --members 1=" + addresses.getFirst();
+            pairs.once("recover", afterDeleting("recovered", paxos(recover)), SocketCopy.of(folder.resolve("plain")));
         }
     }
 
@@ -110,11 +101,7 @@ final class BulkTimes {
     }
 
     private Pairs.Timed afterDeleting(String name, Pairs.Timed work) {
-        return () -> {
-            Cluster.delete(folder.resolve(name));
-            new ProcessBuilder("sync").start().waitFor();
-            return work.seconds();
-        };
+        return Pairs.afterDeleting(folder.resolve(name), work);
     }
 
     private Pairs.Timed paxos(String arguments) {
@@ -129,27 +116,5 @@ final class BulkTimes {
                     status == 0 || (status == 1 && arguments.startsWith("status")),
                     "paxos " + arguments + " has failed: see " + Server.log(folder));
         });
-    }
-
-    /** Sends the plain backup through a socket, and makes the copy durable. */
-    private void copy() throws Exception {
-        try (ServerSocketChannel server =
-                        ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-                SocketChannel in = SocketChannel.open(server.getLocalAddress());
-                FileChannel target = FileChannel.open(folder.resolve("copy"), CREATE, WRITE)) {
-            FutureTask<Long> sent = new FutureTask<>(() -> {
-                try (SocketChannel out = server.accept()) {
-                    return Files.copy(folder.resolve("plain"), Channels.newOutputStream(out));
-                }
-            });
-            Thread.ofPlatform().start(sent);
-            for (ByteBuffer buffer = ByteBuffer.allocateDirect(1 << 20); in.read(buffer.clear()) >= 0; ) {
-                for (buffer.flip(); buffer.hasRemaining(); ) {
-                    target.write(buffer);
-                }
-            }
-            target.force(true);
-            Options.require(sent.get() == target.size(), "the copy is incomplete");
-        }
     }
 }

@@ -20,6 +20,10 @@ final class FeatureRunner {
         features.put("bulk", pairs -> new BulkTimes(pairs, false).measure());
         features.put("bulk-tls", pairs -> new BulkTimes(pairs, true).measure());
         features.put("jdbc", JdbcTimes::measure);
+        features.put("import", ImportTimes::measure);
+        features.put("ranges", pairs -> RangesTimes.measure(pairs, false));
+        features.put("ranges-calls", pairs -> RangesTimes.measure(pairs, true));
+        features.put("move", PlacementTimes::measure);
         features.put("json", JsonTimes::measure);
         features.put("checkpoint", CheckpointTimes::measure);
         Options.require(features.keySet().containsAll(options.systems), "the features are " + features.keySet());

@@ -7,6 +7,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
@@ -36,13 +37,27 @@ final class JdbcTimes {
 
     static void measure(Pairs pairs) throws Exception {
         measureRemote(pairs);
-        Path folder = pairs.folder();
-        try (PaxosSqlMember member =
-                        new PaxosSqlMember(folder.resolve("embedded"), 1, "1=127.0.0.1:" + Server.freePort());
-                Connection own = member.database.dataSource().getConnection();
-                Connection sqlite = DriverManager.getConnection(
-                        "jdbc:sqlite:" + folder.resolve("plain.db") + "?journal_mode=WAL")) {
-            pairs.warm("read-embedded", new JdbcTimes(own)::read, new JdbcTimes(sqlite)::read);
+        try (Connection plain = DriverManager.getConnection(
+                "jdbc:sqlite:" + pairs.folder().resolve("plain.db") + "?journal_mode=WAL")) {
+            JdbcTimes sqlite = new JdbcTimes(plain);
+            measureEmbedded(pairs, "read-embedded", sqlite, "1=127.0.0.1:" + Server.freePort());
+            measureEmbedded(pairs, "read-three", sqlite, PaxosSqlBank.founders());
+        }
+    }
+
+    private static void measureEmbedded(Pairs pairs, String feature, JdbcTimes sqlite, String... founders)
+            throws Exception {
+        List<PaxosSqlMember> members = new ArrayList<>();
+        try {
+            for (int id = 1; id <= founders.length; id++) {
+                members.add(new PaxosSqlMember(pairs.folder().resolve(feature), id, founders));
+            }
+            members.getFirst().becomeLeader();
+            try (Connection own = members.getFirst().database.dataSource().getConnection()) {
+                pairs.warm(feature, new JdbcTimes(own)::read, sqlite::read);
+            }
+        } finally {
+            members.forEach(PaxosSqlMember::close);
         }
     }
 

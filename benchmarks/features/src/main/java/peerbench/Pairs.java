@@ -29,6 +29,15 @@ record Pairs(Options options, Results results, Path folder) {
         };
     }
 
+    /** Deletes the output of the previous round first, and lets the disk finish its work. */
+    static Timed afterDeleting(Path output, Timed work) {
+        return () -> {
+            Cluster.delete(output);
+            new ProcessBuilder("sync").start().waitFor();
+            return work.seconds();
+        };
+    }
+
     int mib() {
         return options.count("mib", 1 << 20);
     }

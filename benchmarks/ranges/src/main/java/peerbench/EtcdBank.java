@@ -81,6 +81,10 @@ final class EtcdBank implements Bank {
                 .build());
     }
 
+    KVGrpc.KVBlockingStub leader() {
+        return leader;
+    }
+
     private boolean findLeader() {
         for (ManagedChannel node : channels) {
             StatusResponse status = status(node);

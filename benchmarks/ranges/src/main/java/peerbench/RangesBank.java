@@ -66,6 +66,10 @@ final class RangesBank implements Bank {
         }
     }
 
+    Ranges client() {
+        return client;
+    }
+
     @Override
     public boolean pairs(int from, int to) {
         return ranges == 1 || (from < border) != (to < border);

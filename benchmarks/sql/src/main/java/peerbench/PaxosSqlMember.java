@@ -59,7 +59,7 @@ final class PaxosSqlMember implements AutoCloseable {
     }
 
     /** Transfers leadership to this member. Retries while the other members are still starting. */
-    private void becomeLeader() throws IOException, InterruptedException {
+    void becomeLeader() throws IOException, InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(LEADERSHIP_SECONDS);
         Throwable lastFailure = null;
         while (!isLeader()) {

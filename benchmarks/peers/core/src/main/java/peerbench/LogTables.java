@@ -20,6 +20,7 @@ final class LogTables {
     static final String JRAFT = "jraft@embedded";
     static final String FIRST_TIER = "paxos:tier=1@embedded";
     static final String MANY_CLIENTS = "w512c16";
+    static final String LARGE = "w16k64";
 
     private static final String MICRORAFT = "microraft:store=sqlite@allinone";
 
@@ -30,9 +31,9 @@ final class LogTables {
     private static final Figure P50 = key("p50us");
     private static final Figure CPU = key("cpuusop");
     private static final String CONTROL = "paxos:" + ControlTable.CONTROL;
-    private static final String LESS_INLINING = "paxos:inline=60@embedded";
+    private static final String PLAINTEXT = "paxos:tls=false@embedded";
+    private static final List<String> WITHOUT_TLS = List.of("ideal", "aeron", "microraft");
     private static final String IDEAL = "ideal@embedded";
-    private static final String INLINE = "ideal:log=inline@embedded";
 
     private final Published published;
 
@@ -47,46 +48,19 @@ final class LogTables {
 
     /** Returns the name of a variant without its topology. */
     static String title(String variant) {
-        return Variant.title(variant.replaceFirst("@.*", ""));
+        return fullTitle(variant.replaceFirst("@.*", ""));
     }
 
-    List<String> warmUp() throws IOException {
-        MarkdownTable table = new MarkdownTable(
-                "system",
-                "seconds until warm",
-                "CPU seconds until warm",
-                "of which JIT compilation",
-                "writes/s when warm");
-        for (String variant : List.of(
-                REMOTE,
-                CONTROL,
-                "ideal",
-                AERON,
-                "jraft",
-                "ratis",
-                EMBEDDED,
-                LESS_INLINING,
-                FIRST_TIER,
-                IDEAL,
-                JGROUPS,
-                JRAFT,
-                LOADED_RATIS)) {
-            Rounds rounds = published.warm(variant, "warmup");
-            table.add(
-                    Variant.title(variant),
-                    format("%.0f", rounds.median("ms") / 1e3),
-                    format("%.0f", rounds.median("cpuseconds")),
-                    format("%.0f", rounds.median("jitseconds")),
-                    format("%,.0f", published.warm(variant, "w512").median(RATE)));
-        }
-        return table.lines();
+    private static String fullTitle(String variant) {
+        return Variant.title(variant)
+                + (WITHOUT_TLS.contains(Variant.parse(variant).peer()) ? " (no TLS)" : "");
     }
 
     List<String> idle() throws IOException {
         MarkdownTable table = new MarkdownTable("system", "CPU of a member, % of a core");
         for (String variant : List.of(REMOTE, CONTROL, "jraft", "ratis", "etcd")) {
             table.add(
-                    Variant.title(variant),
+                    fullTitle(variant),
                     format("%.1f", published.warm(variant, Idle.STEP).median(Cluster.CORE_PERCENT)));
         }
         return table.lines();
@@ -103,12 +77,14 @@ final class LogTables {
                 "w512",
                 RATE,
                 EMBEDDED,
+                PLAINTEXT,
                 FIRST_TIER,
                 IDEAL,
                 JGROUPS,
                 JRAFT,
                 LOADED_RATIS,
                 MICRORAFT);
+        compare(table, "writes/s of 64 KiB, embedded", LARGE, RATE, EMBEDDED, PLAINTEXT, JGROUPS, JRAFT);
         compare(
                 table,
                 "p50 of one write at a time, remote",
@@ -126,14 +102,14 @@ final class LogTables {
                 "w1",
                 P50,
                 EMBEDDED,
+                PLAINTEXT,
                 FIRST_TIER,
                 IDEAL,
-                INLINE,
                 JGROUPS,
                 JRAFT,
                 LOADED_RATIS,
                 MICRORAFT);
-        compare(table, "CPU for one write at a time, embedded", "w1", CPU, EMBEDDED, IDEAL, INLINE, JGROUPS);
+        compare(table, "CPU for one write at a time, embedded", "w1", CPU, EMBEDDED, IDEAL, JGROUPS);
         compare(table, "linearizable reads/s, embedded", "r64", RATE, EMBEDDED, "ideal:log=none@embedded");
         compare(table, "lease reads/s, embedded", "r64", RATE, "paxos:lease=true@embedded", JGROUPS);
         return table.lines();
@@ -162,7 +138,7 @@ final class LogTables {
         for (String variant : List.of(REMOTE, "ideal", AERON, "jraft", "ratis", "etcd")) {
             Rounds rounds = published.warm(variant, MANY_CLIENTS);
             table.add(
-                    Variant.title(variant),
+                    fullTitle(variant),
                     format("%,.0f", rounds.median(RATE)),
                     published
                             .warm(variant, MANY_CLIENTS + Slices.SUFFIX)
@@ -183,7 +159,8 @@ final class LogTables {
                 "one at a time: p50 / p99 ms",
                 "CPU µs",
                 "allocated B",
-                "fsyncs on the loop");
+                "fsyncs on the loop",
+                "seconds until warm");
         for (String variant : List.of(
                 REMOTE,
                 "ideal",
@@ -200,7 +177,7 @@ final class LogTables {
             Rounds busy = published.warm(variant, "w512");
             Rounds single = published.warm(variant, "w1");
             table.add(
-                    Variant.title(variant),
+                    fullTitle(variant),
                     format("%,.0f", busy.median(RATE)),
                     latency(busy),
                     format("%,.1f", busy.median(LogTables::cpu)),
@@ -210,7 +187,8 @@ final class LogTables {
                     format("%,.0f", single.median("allocbop")),
                     variant.startsWith(REMOTE)
                             ? format("%.0f %%", single.median(ThreadTimes.ON_LOOP))
-                            : MarkdownTable.MISSING);
+                            : MarkdownTable.MISSING,
+                    format("%.0f", published.warm(variant, "warmup").median("ms") / 1e3));
         }
         return table.withDashes().lines();
     }
@@ -225,8 +203,7 @@ final class LogTables {
             for (String variant : List.of(EMBEDDED, IDEAL)) {
                 Rounds rounds = published.warm(variant, step);
                 String title = step.equals("w1") ? "one write at a time" : "512 outstanding writes";
-                List<String> cells =
-                        new ArrayList<>(List.of(variant.equals(IDEAL) ? "" : title, Variant.title(variant)));
+                List<String> cells = new ArrayList<>(List.of(variant.equals(IDEAL) ? "" : title, fullTitle(variant)));
                 for (Job job : List.of(Job.IO, Job.JOURNAL, Job.APPLY, Job.GC)) {
                     cells.add(format("%.1f", rounds.median(job.key())));
                 }

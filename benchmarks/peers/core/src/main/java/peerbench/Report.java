@@ -3,6 +3,7 @@ package peerbench;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -15,7 +16,7 @@ import java.util.stream.Collectors;
 final class Report {
     private Report() {}
 
-    /** Updates the pages of a checkout, and prints the comparison with the previous release. */
+    /** Updates the pages of a checkout. */
     static void write(Path checkout) throws IOException {
         Published published = new Published(checkout.resolve("benchmarks/published"));
         LogTables log = new LogTables(published);
@@ -29,7 +30,7 @@ final class Report {
                 performance,
                 Map.of(
                         "run", published.lines("run"),
-                        "warmup", log.warmUp(),
+                        "features", FeatureTable.lines(features(published)),
                         "ratios", log.ratios(),
                         "writes", log.writes(),
                         "links", LinksTable.lines(published.rows("links")),
@@ -40,10 +41,20 @@ final class Report {
         update(checkout.resolve("benchmarks/groups/README.md"), Map.of("busy", layers.busy(), "idle", layers.idle()));
         update(checkout.resolve("benchmarks/sql/README.md"), Map.of("transfers", layers.sql()));
         update(checkout.resolve("benchmarks/ranges/README.md"), Map.of("transfers", layers.ranges()));
-        ControlTable.of(published.rows("remote").stream()
-                        .filter(row -> row.get("variant").startsWith(LogTables.REMOTE))
-                        .toList())
-                .print(System.out);
+    }
+
+    /** Returns the results of the features, and those of the failover with TLS clients in the same form. */
+    private static List<Map<String, String>> features(Published published) throws IOException {
+        List<Map<String, String>> rows = new ArrayList<>(published.rows("features"));
+        Rounds peer = published.rounds("returning", "etcd", Fleet.CLIENTS);
+        for (Map<String, String> own :
+                published.rounds("returning", LogTables.REMOTE, Fleet.CLIENTS).rows()) {
+            rows.add(Map.of(
+                    "feature", "failover",
+                    "ownus", own.get("recoveredms") + "e3",
+                    "referenceus", peer.where("round", own.get("round")).text("recoveredms") + "e3"));
+        }
+        return rows;
     }
 
     private static List<String> versions(Published published) throws IOException {

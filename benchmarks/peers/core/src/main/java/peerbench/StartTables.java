@@ -25,7 +25,7 @@ final class StartTables {
         MarkdownTable table = new MarkdownTable(
                 "system", "p50, ms", "× `jgroups`", "p99, ms", "× `jgroups`", "CPU of a member, % of a core");
         Rounds peer = published.rounds("minute", JGROUPS, LIGHT_LOAD);
-        for (String variant : with(List.of(EMBEDDED, LogTables.FIRST_TIER, withAotCache("minute")), PEERS)) {
+        for (String variant : with(List.of(EMBEDDED, LogTables.FIRST_TIER), PEERS)) {
             Rounds rounds = published.rounds("minute", variant, LIGHT_LOAD);
             table.add(
                     LogTables.title(variant),
@@ -41,7 +41,7 @@ final class StartTables {
     List<String> start() throws IOException {
         MarkdownTable table = new MarkdownTable(
                 "system", "restart of one member, s", "× `etcd`", "start of a new cluster, s", "× `etcd`");
-        for (String variant : with(List.of(EMBEDDED, "paxos:cds=true@embedded", withAotCache("start")), PEERS)) {
+        for (String variant : with(List.of(EMBEDDED, "paxos:cds=true@embedded", "paxos:aot=true@embedded"), PEERS)) {
             List<String> cells = new ArrayList<>(List.of(LogTables.title(variant)));
             for (String step : List.of("restart", "start")) {
                 Rounds rounds = published.rounds("start", variant, step);
@@ -69,15 +69,6 @@ final class StartTables {
                         "After all members were killed with %,.0f commands in the log, a new client's first write took"
                                 + " %.1f s.",
                         restart.median("count"), restart.median("ms") / 1e3));
-    }
-
-    /** Returns the variant with an AOT cache under the name with which it was measured, including further options. */
-    private String withAotCache(String part) throws IOException {
-        return published.rows(part).stream()
-                .map(row -> row.get("variant"))
-                .filter(variant -> variant.startsWith("paxos:aot=true"))
-                .findFirst()
-                .orElseThrow(() -> new IOException(part + ".txt has no result with an AOT cache"));
     }
 
     private static List<String> with(List<String> first, String... more) {

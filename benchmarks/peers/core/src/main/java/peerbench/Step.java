@@ -4,9 +4,11 @@ package peerbench;
  * A workload. For example, {@code w512} keeps 512 writes outstanding, and {@code r64} keeps 64 linearizable reads
  * outstanding. {@code o50000} is an open loop: it sends 50,000 writes per second, regardless of how fast the system
  * responds. {@code f50000} is a flood: an open loop that neither limits its outstanding requests nor backs off.
- * {@code w512c16} spreads its writes over 16 remote clients.
+ * {@code w512c16} spreads its writes over 16 remote clients, and the commands of {@code w16k64} have 64 KiB.
+ *
+ * @param kib the size of a command; 0 for the size that the run has set
  */
-record Step(Kind kind, int number, int clients) {
+record Step(Kind kind, int number, int clients, int kib) {
     enum Kind {
         WRITES,
         READS,
@@ -22,13 +24,18 @@ record Step(Kind kind, int number, int clients) {
             case 'f' -> Kind.FLOOD;
             default -> throw new IllegalArgumentException("a step is wN, rN, oN or fN, not " + text);
         };
-        String[] numbers = text.substring(1).split("c", 2);
-        return new Step(kind, Integer.parseInt(numbers[0]), numbers.length == 1 ? 1 : Integer.parseInt(numbers[1]));
+        String[] sized = text.substring(1).split("k", 2);
+        String[] numbers = sized[0].split("c", 2);
+        return new Step(
+                kind,
+                Integer.parseInt(numbers[0]),
+                numbers.length == 1 ? 1 : Integer.parseInt(numbers[1]),
+                sized.length == 1 ? 0 : Integer.parseInt(sized[1]));
     }
 
     /** Returns the same load from one client. */
     Step withOneClient() {
-        return new Step(kind, number, 1);
+        return new Step(kind, number, 1, kib);
     }
 
     boolean isOpen() {

@@ -66,6 +66,10 @@ final class SummaryTable {
                 List.of(EMBEDDED, LOADED_RATIS, JRAFT, JGROUPS, MISSING),
                 variant -> rate(published.warm(variant, "w512")));
         summary.add(
+                "the same with commands of 64 KiB",
+                List.of(EMBEDDED, MISSING, JRAFT, JGROUPS, MISSING),
+                variant -> rate(published.warm(variant, LogTables.LARGE)));
+        summary.add(
                 "writes per second from 16 remote clients",
                 List.of(REMOTE, "ratis", "jraft", MISSING, "etcd"),
                 variant -> rate(published.warm(variant, LogTables.MANY_CLIENTS)));

@@ -46,6 +46,8 @@ import peerbench.Replica;
  *
  * <ul>
  * <li>{@code inflight=N} raises a client's limit on pending calls.
+ * <li>{@code secret=true}, with {@code tls=true}, gives the members a secret and the clients a token instead of
+ *     certificates.
  * <li>{@code lan=true} uses {@link Timing#lan}.
  * <li>{@code shared=false} runs the protocol and the connections on separate threads.
  * <li>{@code loop=true} fsyncs the journal on the protocol thread.
@@ -62,6 +64,12 @@ import peerbench.Replica;
  */
 public final class PaxosPeer implements Peer {
     private static final int CLIENT_BYTES = 64 << 20;
+
+    /** A class of its own, because an older build from {@code jars=} has no secrets. */
+    private static final class Secret {
+        static final Tls TLS = Tls.secret("0123456789abcdef".repeat(2));
+        static final Tls TOKEN = Tls.token(TLS.clientToken("client"));
+    }
 
     private SharedThreads fleet;
 
@@ -180,7 +188,7 @@ public final class PaxosPeer implements Peer {
             builder.inFlight(env.number("inflight", 0), CLIENT_BYTES);
         }
         if (env.hasTls()) {
-            builder.tls(tls(Certificates.ofClient(env)));
+            builder.tls(env.flag("secret", false) ? Secret.TOKEN : tls(Certificates.ofClient(env)));
         } else {
             ifSupported(() -> builder.insecure());
         }
@@ -244,7 +252,8 @@ public final class PaxosPeer implements Peer {
     private static NettyTransport transport(int id, Env env) {
         NettyOptions options = NettyOptions.defaults().withSharesThread(env.flag("shared", true));
         return env.hasTls()
-                ? NettyTransport.tls(tls(Certificates.ofReplica(id, env)), options)
+                ? NettyTransport.tls(
+                        env.flag("secret", false) ? Secret.TLS : tls(Certificates.ofReplica(id, env)), options)
                 : ifSupported(() -> NettyTransport.insecure(options)).orElseGet(() -> NettyTransport.tcp(options));
     }
 
