@@ -36,8 +36,8 @@ final class Report {
                         "links", LinksTable.lines(published.rows("links")),
                         "fleet", FleetTable.lines(published.rows("fleet")),
                         "idle", log.idle(),
-                        "wakeups", published.lines("idle"),
-                        "profile", log.profile()));
+                        "wakeups", published.lines("idle")));
+        update(checkout.resolve("benchmarks/peers/README.md"), Map.of("profile", log.profile()));
         update(checkout.resolve("benchmarks/groups/README.md"), Map.of("busy", layers.busy(), "idle", layers.idle()));
         update(checkout.resolve("benchmarks/sql/README.md"), Map.of("transfers", layers.sql()));
         update(checkout.resolve("benchmarks/ranges/README.md"), Map.of("transfers", layers.ranges()));

@@ -12,7 +12,7 @@ import java.util.Objects;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 
-/** Measures the time that encryption adds per journal record. {@code docs/performance.md} has the figures. */
+/** Measures the time that encryption adds per journal record. {@code benchmarks/README.md} has the figures. */
 public final class EncryptionCosts {
     private static final int KEY_BYTES = 32;
     private static final int ROUNDS = 3_000;
