@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when a {@code LOCAL} read begins while the apply thread has the database. Such a read must see every write
- * that this member has acknowledged, and a result can leave that thread before its slot is committed. The read therefore
- * normally begins there, between slots. But while that thread applies a batch, all acknowledged writes are committed,
- * and reads <i>bypass</i> it. Thread-safe.
+ * that this member has acknowledged, and a result can leave that thread before its slot is committed. The read
+ * therefore normally begins there, between slots. But while that thread applies a batch, all acknowledged writes are
+ * committed, and reads <i>bypass</i> it. Thread-safe.
  */
 final class LocalReads {
 

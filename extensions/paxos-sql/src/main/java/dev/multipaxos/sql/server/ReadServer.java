@@ -39,6 +39,9 @@ final class ReadServer implements AutoCloseable {
     /** How long a page may continue past the fetch size. Quick rows thus share round trips, and slow ones stream. */
     private static final long AHEAD_NANOS = 1_000_000;
 
+    /** Such a page has at most the rows that the caller has read, divided by this. A caller may stop at any row. */
+    private static final int AHEAD_DIVISOR = 8;
+
     private static final int CURSORS_MAX = 256;
     private static final Response LOST =
             Response.newBuilder().setStatus(Response.Status.LOST).build();
@@ -71,6 +74,9 @@ final class ReadServer implements AutoCloseable {
         final boolean needsLargeStack;
         long position;
         long reservedBytes; // 0 until the first page has been returned
+
+        @Nullable
+        SqlFailure failure; // of the row at the position
 
         OpenCursor(SharedSnapshot snapshot, Read read, String sql) throws SQLException {
             ReadingConnection connection = snapshot.reader.connection();
@@ -153,6 +159,8 @@ final class ReadServer implements AutoCloseable {
             if (cursor == null || cursor.position != read.getPosition()) {
                 closeCursor(read.getCursor());
                 return read.getCursor() == 0 ? Response.getDefaultInstance() : LOST;
+            } else if (cursor.failure != null) {
+                throw cursor.failure;
             }
             return page(read, cursor, false, cancelled);
         } catch (SqlFailure e) {
@@ -215,13 +223,17 @@ final class ReadServer implements AutoCloseable {
         BooleanSupplier timedOut = () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) > timeoutMillis;
         connection.useFor(cursor.settings, () -> cancelled.getAsBoolean() || timedOut.getAsBoolean());
         HeapBudget heap = new HeapBudget();
+        Result.Builder page = Result.newBuilder();
+        SqlFailure failure;
         try {
             heap.limitValues(connection);
-            Response page = cursor.onItsStack(() -> rows(read, cursor, isFirst, heap));
-            if (!page.getMore()) {
+            boolean more = cursor.onItsStack(() -> addRows(page, read, cursor, isFirst, heap));
+            if (!more) {
                 closeCursor(read.getCursor());
             }
-            return page;
+            return deliver(page, cursor, more);
+        } catch (SqlFailure e) {
+            failure = e;
         } catch (SQLException e) {
             if (connection.isEnded()) {
                 closeCursor(read.getCursor());
@@ -229,25 +241,40 @@ final class ReadServer implements AutoCloseable {
             } else if (cancelled.getAsBoolean()) {
                 throw SqlFailure.cancelled(statement.getSql());
             } else if (timedOut.getAsBoolean()) {
-                throw SqlFailure.timedOut(statement.getSql(), timeoutMillis);
+                failure = SqlFailure.timedOut(statement.getSql(), timeoutMillis);
+            } else {
+                failure = Connections.isTooBig(e)
+                        ? new SqlFailure(Failure.Kind.TOO_LARGE, heap.valueTooLarge())
+                        : SqlFailure.of(e, statement.getSql());
             }
-            throw Connections.isTooBig(e)
-                    ? new SqlFailure(Failure.Kind.TOO_LARGE, heap.valueTooLarge())
-                    : SqlFailure.of(e, statement.getSql());
         }
+        if (isFirst || page.getRowsCount() == 0) {
+            throw failure;
+        }
+        cursor.failure = failure; // The caller may never ask for that row.
+        return deliver(page, cursor, true);
     }
 
-    private static Response rows(Read read, OpenCursor cursor, boolean isFirst, HeapBudget heap) throws SQLException {
+    private static Response deliver(Result.Builder page, OpenCursor cursor, boolean more) {
+        cursor.position += page.getRowsCount();
+        return Response.newBuilder().addResults(page).setMore(more).build();
+    }
+
+    /** Fills a page, and returns whether there are more rows. */
+    private static boolean addRows(Result.Builder page, Read read, OpenCursor cursor, boolean isFirst, HeapBudget heap)
+            throws SQLException {
         Statement statement = cursor.statement;
-        Result.Builder page = isFirst ? cursor.query.check(statement).toBuilder() : Result.newBuilder();
+        if (isFirst) {
+            page.mergeFrom(cursor.query.check(statement));
+        }
         boolean more = !isFirst || (!statement.getDescribeOnly() && cursor.query.start(statement.getArgumentsList()));
         int rowsMax = read.getFetchSize() > 0 ? read.getFetchSize() : Integer.MAX_VALUE;
         long largestRowBytes = 0;
         long startNanos = System.nanoTime();
         for (long bytes = 0; more && bytes < PAGE_BYTES; more = cursor.query.next()) {
             int rows = page.getRowsCount();
-            // A caller that stops early has then received at most twice the rows that it has read.
-            if (rows >= rowsMax && (rows >= cursor.position || System.nanoTime() - startNanos > AHEAD_NANOS)) {
+            if (rows >= rowsMax
+                    && (rows >= cursor.position / AHEAD_DIVISOR || System.nanoTime() - startNanos > AHEAD_NANOS)) {
                 break;
             }
             if (!statement.getDiscardRows()) {
@@ -257,14 +284,13 @@ final class ReadServer implements AutoCloseable {
                 page.addRows(row);
             }
         }
-        cursor.position += page.getRowsCount();
         if (more && isFirst) {
             cursor.reservedBytes = cursor.snapshot
                     .reader
                     .connection()
                     .reserveResult(cursor.sql, statement.getArgumentsList(), largestRowBytes);
         }
-        return Response.newBuilder().addResults(page).setMore(more).build();
+        return more;
     }
 
     private void closeCursor(long id) {

@@ -242,8 +242,8 @@ public final class PendingReads implements Deadlines.Task {
     public void readReady(long token, long slot, int self) {
         ReadIndexRound readIndexRound = inFlight.remove(token);
         if (readIndexRound != null) {
-            loneReadIndex.onConfirmed(token, slot);
             completeRound(readIndexRound, slot);
+            loneReadIndex.onConfirmed(token, slot);
             readIndexRound
                     .requesters()
                     .forEach(readIndexRequester -> outbox.send(
