@@ -5,7 +5,7 @@
 set -eu
 cd "$(dirname "$0")"
 commit=
-parts='remote embedded start minute failures returning features groups sql ranges links fleet idle'
+parts='features returning embedded start failures remote minute groups sql ranges links fleet idle'
 
 refuse() {
     echo "publish.sh: $*" >&2
