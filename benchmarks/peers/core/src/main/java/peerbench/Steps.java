@@ -2,6 +2,7 @@ package peerbench;
 
 import static peerbench.Results.put;
 
+import java.io.IOException;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -130,6 +131,9 @@ final class Steps extends Measurement {
             return null;
         }
         double ops = Double.parseDouble(row.get("n"));
+        if (ops == 0 && !row.get("errors").equals("0")) {
+            throw new IOException("every request of " + step + " has failed: see the log of " + cluster.variant.text());
+        }
         double seconds = (s[1].nanos - s[0].nanos) / 1e9;
         double cpu = s[1].cpu - s[0].cpu;
         double clientCpu = s[1].clientCpu - s[0].clientCpu;

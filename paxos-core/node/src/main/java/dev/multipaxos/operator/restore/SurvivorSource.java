@@ -213,7 +213,9 @@ public final class SurvivorSource implements RestoreSource {
         try {
             SnapshotStore.Id id = isVerified ? snapshots.latest(group) : snapshots.onTrial(group);
             if (id != null) {
-                open(id).close();
+                try (SnapshotStore.Reader reader = reader(id)) {
+                    SnapshotStore.verify(reader);
+                }
             }
             return id;
         } catch (StorageException e) {
@@ -339,7 +341,13 @@ public final class SurvivorSource implements RestoreSource {
         }
     }
 
+    /** Opens a snapshot that {@link #intact} has read. The store still checks each part. */
     private InputStream open(SnapshotStore.Id id) throws IOException {
+        SnapshotStore.Reader reader = reader(id);
+        return RestoreSource.closing(new SnapshotInput(reader), reader);
+    }
+
+    private SnapshotStore.Reader reader(SnapshotStore.Id id) throws IOException {
         SnapshotStore.Reader reader = snapshots.open(id);
         if (reader == null) {
             throw new StorageException(
@@ -347,13 +355,7 @@ public final class SurvivorSource implements RestoreSource {
                     "the snapshot of slot " + id.slot() + " no longer exists",
                     null);
         }
-        try {
-            SnapshotStore.verify(reader);
-        } catch (Throwable failure) {
-            reader.close();
-            throw failure;
-        }
-        return RestoreSource.closing(new SnapshotInput(reader), reader);
+        return reader;
     }
 
     @Override
