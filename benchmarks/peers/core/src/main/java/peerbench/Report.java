@@ -24,7 +24,7 @@ final class Report {
         StartTables starts = new StartTables(published);
         Path performance = checkout.resolve("docs/performance.md");
         update(checkout.resolve("README.md"), Map.of("summary", SummaryTable.lines(published)));
-        update(performance, Map.of("versions", versions(published), "clients", log.manyClients()));
+        update(performance, Map.of("versions", versions(published)));
         update(performance, Map.of("minute", starts.minute(), "start", starts.start(), "failures", starts.failures()));
         update(
                 performance,
@@ -35,9 +35,11 @@ final class Report {
                         "writes", log.writes(),
                         "links", LinksTable.lines(published.rows("links")),
                         "fleet", FleetTable.lines(published.rows("fleet")),
-                        "idle", log.idle(),
-                        "wakeups", published.lines("idle")));
-        update(checkout.resolve("benchmarks/peers/README.md"), Map.of("profile", log.profile()));
+                        "idle", log.idle()));
+        update(checkout.resolve("benchmarks/README.md"), Map.of("wakeups", published.lines("idle")));
+        update(
+                checkout.resolve("benchmarks/peers/README.md"),
+                Map.of("clients", log.manyClients(), "profile", log.profile()));
         update(checkout.resolve("benchmarks/groups/README.md"), Map.of("busy", layers.busy(), "idle", layers.idle()));
         update(checkout.resolve("benchmarks/sql/README.md"), Map.of("transfers", layers.sql()));
         update(checkout.resolve("benchmarks/ranges/README.md"), Map.of("transfers", layers.ranges()));
