@@ -48,13 +48,14 @@ public final class Paxos extends Program {
      */
     public static void main(String[] arguments) {
         String first = arguments.length == 0 ? "" : arguments[0];
-        Class<?>[] named = Arrays.stream(
-                        Paxos.class.getAnnotation(Command.class).subcommands())
-                .filter(command -> command.getAnnotation(Command.class).name().equals(first))
-                .toArray(Class<?>[]::new);
         if (first.equals("sql")) {
             SqlCommand.run("paxos sql", Arrays.copyOfRange(arguments, 1, arguments.length));
         } else {
+            Class<?>[] named = Arrays.stream(
+                            Paxos.class.getAnnotation(Command.class).subcommands())
+                    .filter(command ->
+                            command.getAnnotation(Command.class).name().equals(first))
+                    .toArray(Class<?>[]::new);
             run(named.length == 0 ? new Paxos() : new WithoutCommands(), arguments, named);
         }
     }

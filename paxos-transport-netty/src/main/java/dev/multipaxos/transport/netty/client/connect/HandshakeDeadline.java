@@ -1,5 +1,6 @@
 package dev.multipaxos.transport.netty.client.connect;
 
+import dev.multipaxos.util.Backoff;
 import java.time.Duration;
 
 /**
@@ -11,21 +12,21 @@ public final class HandshakeDeadline {
     private static final int FACTOR_MAX = 4; // By default, a member itself gives up before that.
 
     private final Duration shortest;
-    private int factor = 1;
+    private int timeouts;
 
     HandshakeDeadline(Duration shortest) {
         this.shortest = shortest;
     }
 
     Duration get() {
-        return shortest.multipliedBy(factor);
+        return shortest.multipliedBy(Backoff.delay(1, FACTOR_MAX, timeouts));
     }
 
     void onTimeout() {
-        factor = Math.min(2 * factor, FACTOR_MAX);
+        timeouts++;
     }
 
     public void onResult() {
-        factor = 1;
+        timeouts = 0;
     }
 }
