@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -48,13 +49,16 @@ final class Report {
     /** Returns the results of the features, and those of the failover with TLS clients in the same form. */
     private static List<Map<String, String>> features(Published published) throws IOException {
         List<Map<String, String>> rows = new ArrayList<>(published.rows("features"));
+        Rounds own = published.rounds("returning", LogTables.REMOTE, Fleet.CLIENTS);
         Rounds peer = published.rounds("returning", "etcd", Fleet.CLIENTS);
-        for (Map<String, String> own :
-                published.rounds("returning", LogTables.REMOTE, Fleet.CLIENTS).rows()) {
-            rows.add(Map.of(
-                    "feature", "failover",
-                    "ownus", own.get("recoveredms") + "e3",
-                    "referenceus", peer.where("round", own.get("round")).text("recoveredms") + "e3"));
+        for (Rounds round : Rounds.group(own.rows(), "round")) {
+            Map<String, String> row = new HashMap<>(Map.of("feature", "failover"));
+            Results.put(row, "ownus", 1e3 * round.median("recoveredms"));
+            Results.put(
+                    row,
+                    "referenceus",
+                    1e3 * peer.where("round", round.text("round")).median("recoveredms"));
+            rows.add(row);
         }
         return rows;
     }
