@@ -5,7 +5,7 @@
 set -eu
 cd "$(dirname "$0")"
 commit=
-parts='features returning embedded start failures remote minute groups sql ranges links fleet idle'
+parts='features returning embedded large start failures remote minute groups sql ranges links fleet idle'
 
 refuse() {
     echo "publish.sh: $*" >&2
@@ -66,33 +66,37 @@ secure() {
 }
 
 rounds='--together --warmup=2 --rounds=3 --settle=0.2 --measure=1 --slices=60'
-starters='paxos@embedded jgroups@embedded jraft@embedded ratis@embedded etcd'
 
 remote() {
-    secure $rounds --steps=w512,w512c16,w1 --idle=15 paxos paxos:control=true ideal jraft ratis etcd || return
+    secure $rounds --steps=w512,w512c16,w1 --idle=15 paxos ideal jraft ratis etcd || return
     # Aeron polls while it is idle, which would disturb the others.
     secure $rounds --steps=w512,w512c16,w1 aeron:sync=1
 }
 
 embedded() {
-    secure $rounds --steps=w512,w1 paxos:steps=w512+w16k64+r64+w1@embedded \
-        paxos:tls=false,steps=w512+w16k64+w1@embedded ideal@embedded ideal:log=none,steps=r64@embedded \
-        jgroups:steps=w512+w16k64+r64+w1@embedded microraft:store=sqlite@allinone paxos:lease=true,steps=r64@embedded \
-        paxos:tier=1@embedded jraft:steps=w512+w16k64+w1@embedded ratis:election=5000@embedded
+    secure $rounds --steps=w512,w1 jgroups:steps=w512+r64+w1@embedded paxos:steps=w512+r64+w1@embedded \
+        paxos:tls=false@embedded ideal@embedded ideal:log=none,steps=r64@embedded microraft:store=sqlite@allinone \
+        paxos:lease=true,steps=r64@embedded paxos:tier=1@embedded jraft@embedded
+}
+
+# Large commands fill the logs quickly, so they get clusters of their own.
+large() {
+    secure $rounds --steps=w16k64 jgroups@embedded paxos@embedded paxos:tls=false@embedded jraft@embedded
 }
 
 start() {
-    secure --what=start --rounds=3 --measure=0 $starters paxos:cds=true@embedded paxos:aot=true@embedded
+    secure --what=start --rounds=3 --measure=0 paxos@embedded jgroups@embedded jraft@embedded ratis@embedded etcd \
+        paxos:cds=true@embedded paxos:aot=true@embedded
 }
 
 minute() {
-    secure --what=start --rounds=3 --measure=60 $starters paxos:tier=1@embedded
+    secure --what=start --rounds=3 --measure=60 paxos@embedded jgroups@embedded etcd paxos:tier=1@embedded
 }
 
 failures() {
     secure --what=failover --rounds=3 --window=4.5 paxos &&
-        secure --what=failover --rounds=3 --window=7 jgroups@embedded jraft ratis etcd:connect=any \
-            zookeeper:connect=any &&
+        secure --what=failover --rounds=3 --window=10 jgroups@embedded &&
+        secure --what=failover --rounds=3 --window=7 jraft ratis etcd:connect=any zookeeper:connect=any &&
         secure --what=recovery --rounds=1 --count=500000 paxos
 }
 
@@ -121,7 +125,7 @@ sql() {
 }
 
 ranges() {
-    transfers ranges paxos-ranges paxos-ranges:add=true etcd
+    transfers ranges paxos-ranges etcd
 }
 
 links() {

@@ -64,7 +64,7 @@ final class LayerTables {
     }
 
     List<String> ranges() throws IOException {
-        return transfers("ranges", "etcd", "paxos-ranges", "paxos-ranges:add=true");
+        return transfers("ranges", "etcd", "paxos-ranges");
     }
 
     private List<String> transfers(String part, String peer, String... variants) throws IOException {

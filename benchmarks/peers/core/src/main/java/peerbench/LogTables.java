@@ -15,8 +15,6 @@ final class LogTables {
     static final String REMOTE = "paxos";
     static final String EMBEDDED = "paxos@embedded";
     static final String JGROUPS = "jgroups@embedded";
-    static final String RATIS = "ratis@embedded";
-    static final String LOADED_RATIS = "ratis:election=5000@embedded";
     static final String JRAFT = "jraft@embedded";
     static final String FIRST_TIER = "paxos:tier=1@embedded";
     static final String MANY_CLIENTS = "w512c16";
@@ -30,7 +28,6 @@ final class LogTables {
     private static final Figure RATE = key("ops");
     private static final Figure P50 = key("p50us");
     private static final Figure CPU = key("cpuusop");
-    private static final String CONTROL = "paxos:" + ControlTable.CONTROL;
     private static final String PLAINTEXT = "paxos:tls=false@embedded";
     private static final List<String> WITHOUT_TLS = List.of("ideal", "aeron", "microraft");
     private static final String IDEAL = "ideal@embedded";
@@ -58,7 +55,7 @@ final class LogTables {
 
     List<String> idle() throws IOException {
         MarkdownTable table = new MarkdownTable("system", "CPU of a member, % of a core");
-        for (String variant : List.of(REMOTE, CONTROL, "jraft", "ratis", "etcd")) {
+        for (String variant : List.of(REMOTE, "jraft", "ratis", "etcd")) {
             table.add(
                     fullTitle(variant),
                     format("%.1f", published.warm(variant, Idle.STEP).median(Cluster.CORE_PERCENT)));
@@ -68,7 +65,7 @@ final class LogTables {
 
     List<String> ratios() throws IOException {
         MarkdownTable table = new MarkdownTable("measurement", "compared with", "ratio (95 % interval)");
-        String[] remote = {CONTROL, "ideal", AERON, "jraft", "ratis", "etcd"};
+        String[] remote = {"ideal", AERON, "jraft", "ratis", "etcd"};
         compare(table, "writes/s, 16 remote clients", MANY_CLIENTS, RATE, REMOTE, remote);
         compare(table, "writes/s, one remote client", "w512", RATE, REMOTE, remote);
         compare(
@@ -82,20 +79,9 @@ final class LogTables {
                 IDEAL,
                 JGROUPS,
                 JRAFT,
-                LOADED_RATIS,
                 MICRORAFT);
         compare(table, "writes/s of 64 KiB, embedded", LARGE, RATE, EMBEDDED, PLAINTEXT, JGROUPS, JRAFT);
-        compare(
-                table,
-                "p50 of one write at a time, remote",
-                "w1",
-                P50,
-                REMOTE,
-                CONTROL,
-                "ideal",
-                "jraft",
-                "ratis",
-                "etcd");
+        compare(table, "p50 of one write at a time, remote", "w1", P50, REMOTE, "ideal", "jraft", "ratis", "etcd");
         compare(
                 table,
                 "p50 of one write at a time, embedded",
@@ -107,7 +93,6 @@ final class LogTables {
                 IDEAL,
                 JGROUPS,
                 JRAFT,
-                LOADED_RATIS,
                 MICRORAFT);
         compare(table, "CPU for one write at a time, embedded", "w1", CPU, EMBEDDED, IDEAL, JGROUPS);
         compare(table, "linearizable reads/s, embedded", "r64", RATE, EMBEDDED, "ideal:log=none@embedded");
@@ -161,19 +146,8 @@ final class LogTables {
                 "allocated B",
                 "fsyncs on the loop",
                 "seconds until warm");
-        for (String variant : List.of(
-                REMOTE,
-                "ideal",
-                AERON,
-                "jraft",
-                "ratis",
-                "etcd",
-                EMBEDDED,
-                IDEAL,
-                JGROUPS,
-                JRAFT,
-                LOADED_RATIS,
-                MICRORAFT)) {
+        for (String variant :
+                List.of(REMOTE, "ideal", AERON, "jraft", "ratis", "etcd", EMBEDDED, IDEAL, JGROUPS, JRAFT, MICRORAFT)) {
             Rounds busy = published.warm(variant, "w512");
             Rounds single = published.warm(variant, "w1");
             table.add(

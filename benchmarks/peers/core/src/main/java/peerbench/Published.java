@@ -23,9 +23,10 @@ record Published(Path directory) {
         return select(part, variant, "step", step);
     }
 
-    /** Returns the rounds of one step of a warm cluster, from the part for its topology. */
+    /** Returns the rounds of one step of a warm cluster, from the part that measures it. */
     Rounds warm(String variant, String step) throws IOException {
-        return rounds(Variant.parse(variant).localLoad() ? "embedded" : "remote", variant, step);
+        String topology = Variant.parse(variant).localLoad() ? "embedded" : "remote";
+        return rounds(step.startsWith(LogTables.LARGE) ? "large" : topology, variant, step);
     }
 
     /** Returns the rounds of a bank with a number of clients. */

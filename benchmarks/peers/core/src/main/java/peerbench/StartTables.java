@@ -13,7 +13,9 @@ import java.util.List;
 final class StartTables {
     static final String LIGHT_LOAD = "o5";
 
-    private static final String[] PEERS = {JGROUPS, LogTables.JRAFT, LogTables.RATIS, "etcd"};
+    static final String RATIS = "ratis@embedded";
+
+    private static final String[] PEERS = {JGROUPS, LogTables.JRAFT, RATIS, "etcd"};
 
     private final Published published;
 
@@ -25,7 +27,7 @@ final class StartTables {
         MarkdownTable table = new MarkdownTable(
                 "system", "p50, ms", "× `jgroups`", "p99, ms", "× `jgroups`", "CPU of a member, % of a core");
         Rounds peer = published.rounds("minute", JGROUPS, LIGHT_LOAD);
-        for (String variant : with(List.of(EMBEDDED, LogTables.FIRST_TIER), PEERS)) {
+        for (String variant : List.of(EMBEDDED, LogTables.FIRST_TIER, JGROUPS, "etcd")) {
             Rounds rounds = published.rounds("minute", variant, LIGHT_LOAD);
             table.add(
                     LogTables.title(variant),

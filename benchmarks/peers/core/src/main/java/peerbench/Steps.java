@@ -131,8 +131,8 @@ final class Steps extends Measurement {
             return null;
         }
         double ops = Double.parseDouble(row.get("n"));
-        if (ops == 0 && !row.get("errors").equals("0")) {
-            throw new IOException("every request of " + step + " has failed: see the log of " + cluster.variant.text());
+        if (ops == 0 && !(row.get("errors").equals("0") && row.get("drained").equals("true"))) {
+            throw new IOException("no request of " + step + " has succeeded: see the log of " + cluster.variant.text());
         }
         double seconds = (s[1].nanos - s[0].nanos) / 1e9;
         double cpu = s[1].cpu - s[0].cpu;

@@ -3,11 +3,10 @@ package peerbench;
 import static peerbench.LogTables.EMBEDDED;
 import static peerbench.LogTables.JGROUPS;
 import static peerbench.LogTables.JRAFT;
-import static peerbench.LogTables.LOADED_RATIS;
-import static peerbench.LogTables.RATIS;
 import static peerbench.LogTables.REMOTE;
 import static peerbench.MarkdownTable.MISSING;
 import static peerbench.MarkdownTable.format;
+import static peerbench.StartTables.RATIS;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -16,6 +15,9 @@ import java.util.List;
 /** The headline figures, with a column for each system that a user would otherwise choose. */
 final class SummaryTable {
     private static final List<String> IN_PROCESS = List.of(EMBEDDED, RATIS, JRAFT, JGROUPS, "etcd");
+    private static final List<String> FIRST_MINUTE = List.of(EMBEDDED, MISSING, MISSING, JGROUPS, "etcd");
+    private static final List<String> WARM = List.of(EMBEDDED, MISSING, JRAFT, JGROUPS, MISSING);
+    private static final List<String> CLIENTS = List.of(REMOTE, "ratis", "jraft", MISSING, "etcd");
 
     private interface Cell {
         String of(String variant) throws IOException;
@@ -29,21 +31,12 @@ final class SummaryTable {
     static List<String> lines(Published published) throws IOException {
         SummaryTable summary = new SummaryTable();
         summary.add(
-                "median latency of a write in the first minute; when warm",
-                IN_PROCESS,
-                variant -> format(
-                        "%.2f; %.2f ms",
-                        published
-                                        .rounds("minute", variant, StartTables.LIGHT_LOAD)
-                                        .median("p50us")
-                                / 1e3,
-                        published
-                                        .warm(variant.equals(RATIS) ? LOADED_RATIS : variant, "w1")
-                                        .median("p50us")
-                                / 1e3));
+                "median latency of a write in the first minute",
+                FIRST_MINUTE,
+                variant -> latency(published.rounds("minute", variant, StartTables.LIGHT_LOAD)));
         summary.add(
                 "CPU of a member in the first minute, as a share of a core",
-                IN_PROCESS,
+                FIRST_MINUTE,
                 variant -> format(
                         "%.1f %%",
                         published
@@ -62,17 +55,18 @@ final class SummaryTable {
                 List.of(REMOTE, "ratis", "jraft", JGROUPS, "etcd:connect=any"),
                 variant -> seconds(published.rounds("failures", variant, "failover"), "gapms"));
         summary.add(
-                "writes per second in the leader's process",
-                List.of(EMBEDDED, LOADED_RATIS, JRAFT, JGROUPS, MISSING),
-                variant -> rate(published.warm(variant, "w512")));
+                "writes per second in the leader's process", WARM, variant -> rate(published.warm(variant, "w512")));
         summary.add(
-                "the same with commands of 64 KiB",
-                List.of(EMBEDDED, MISSING, JRAFT, JGROUPS, MISSING),
-                variant -> rate(published.warm(variant, LogTables.LARGE)));
+                "the same with commands of 64 KiB", WARM, variant -> rate(published.warm(variant, LogTables.LARGE)));
         summary.add(
                 "writes per second from 16 remote clients",
-                List.of(REMOTE, "ratis", "jraft", MISSING, "etcd"),
+                CLIENTS,
                 variant -> rate(published.warm(variant, LogTables.MANY_CLIENTS)));
+        summary.add(
+                "median latency of one write in the leader's process",
+                WARM,
+                variant -> latency(published.warm(variant, "w1")));
+        summary.add("the same from a remote client", CLIENTS, variant -> latency(published.warm(variant, "w1")));
         return summary.table.lines();
     }
 
@@ -86,6 +80,10 @@ final class SummaryTable {
 
     private static String seconds(Rounds rounds, String key) {
         return format("%.2f s", rounds.median(key) / 1e3);
+    }
+
+    private static String latency(Rounds rounds) {
+        return format("%.2f ms", rounds.median("p50us") / 1e3);
     }
 
     private static String rate(Rounds rounds) {
