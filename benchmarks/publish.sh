@@ -5,7 +5,7 @@
 set -eu
 cd "$(dirname "$0")"
 commit=
-parts='features returning embedded large start failures remote minute groups sql ranges links fleet idle'
+parts='features returning embedded start failures remote minute groups sql ranges links fleet idle large'
 
 refuse() {
     echo "publish.sh: $*" >&2
@@ -79,7 +79,8 @@ embedded() {
         paxos:lease=true,steps=r64@embedded paxos:tier=1@embedded jraft@embedded
 }
 
-# Large commands fill the logs quickly, so they get clusters of their own.
+# Large commands fill the logs quickly, so they get clusters of their own. They may also leave the disk slow, so
+# they come last.
 large() {
     secure $rounds --steps=w16k64 jgroups@embedded paxos@embedded paxos:tls=false@embedded jraft@embedded
 }
@@ -94,8 +95,7 @@ minute() {
 }
 
 failures() {
-    secure --what=failover --rounds=3 --window=4.5 paxos &&
-        secure --what=failover --rounds=3 --window=10 jgroups@embedded &&
+    secure --what=failover --rounds=3 --window=5 jgroups@embedded paxos &&
         secure --what=failover --rounds=3 --window=7 jraft ratis etcd:connect=any zookeeper:connect=any &&
         secure --what=recovery --rounds=1 --count=500000 paxos
 }
