@@ -27,7 +27,7 @@ if [ $# -gt 0 ]; then
 fi
 
 (cd .. && mvn -q -B -ntp -Pcomparisons -Dmaven.test.skip -Dmaven.javadoc.skip -am package \
-    -pl "$(printf ':peerbench-%s,' paxos ideal aeron etcd jgroups jraft microraft ratis zookeeper groups sql ranges)benchmarks")
+    -pl "$(printf ':peerbench-%s,' paxos ideal aeron etcd jgroups jraft microraft ratis groups sql ranges)benchmarks")
 features/run.sh build
 
 if [ $# -eq 0 ]; then
@@ -68,9 +68,9 @@ secure() {
 rounds='--together --warmup=2 --rounds=3 --settle=0.2 --measure=1 --slices=60'
 
 remote() {
-    secure $rounds --steps=w512,w512c16,w1 --idle=15 paxos ideal jraft ratis etcd || return
+    secure $rounds --steps=w512c16,w1 --idle=15 paxos jraft ratis etcd || return
     # Aeron polls while it is idle, which would disturb the others.
-    secure $rounds --steps=w512,w512c16,w1 aeron:sync=1
+    secure $rounds --steps=w512c16,w1 aeron:sync=1
 }
 
 embedded() {
@@ -95,8 +95,7 @@ minute() {
 }
 
 failures() {
-    secure --what=failover --rounds=3 --window=5 jgroups@embedded paxos &&
-        secure --what=failover --rounds=3 --window=7 jraft ratis etcd:connect=any zookeeper:connect=any &&
+    secure --what=failover --rounds=3 --window=4.5 jgroups@embedded paxos jraft ratis etcd:connect=any &&
         secure --what=recovery --rounds=1 --count=500000 paxos
 }
 
@@ -149,8 +148,8 @@ for part; do
     if "$part"; then
         sed -E -e 's/[:,]steps=[^ @]*//' -e 's/tls=true,//' -e 's/:tls=true//' "$results" > "published/$part.txt"
         if [ -n "$commit" ] && [ "$commit" != "$(git rev-parse --short HEAD)" ]; then
-            sed -i "/^The part \`$part\` /d" published/run.txt
-            echo "The part \`$part\` was measured with the same library and the benchmark of" \
+            sed -i '/^Some parts /d' published/run.txt
+            echo "Some parts were measured with the same library and a later benchmark, up to commit" \
                 "$(git rev-parse --short HEAD)." >> published/run.txt
         fi
     else

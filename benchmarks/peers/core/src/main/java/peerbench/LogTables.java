@@ -65,9 +65,7 @@ final class LogTables {
 
     List<String> ratios() throws IOException {
         MarkdownTable table = new MarkdownTable("measurement", "compared with", "ratio (95 % interval)");
-        String[] remote = {"ideal", AERON, "jraft", "ratis", "etcd"};
-        compare(table, "writes/s, 16 remote clients", MANY_CLIENTS, RATE, REMOTE, remote);
-        compare(table, "writes/s, one remote client", "w512", RATE, REMOTE, remote);
+        compare(table, "writes/s, 16 remote clients", MANY_CLIENTS, RATE, REMOTE, AERON, "jraft", "ratis", "etcd");
         compare(
                 table,
                 "writes/s, embedded",
@@ -81,7 +79,7 @@ final class LogTables {
                 JRAFT,
                 MICRORAFT);
         compare(table, "writes/s of 64 KiB, embedded", LARGE, RATE, EMBEDDED, PLAINTEXT, JGROUPS, JRAFT);
-        compare(table, "p50 of one write at a time, remote", "w1", P50, REMOTE, "ideal", "jraft", "ratis", "etcd");
+        compare(table, "p50 of one write at a time, remote", "w1", P50, REMOTE, "jraft", "ratis", "etcd");
         compare(
                 table,
                 "p50 of one write at a time, embedded",
@@ -117,23 +115,6 @@ final class LogTables {
         return figure.equals(P50) ? above.medianRatio(below, figure) : above.ratioOfMeans(below, figure);
     }
 
-    List<String> manyClients() throws IOException {
-        MarkdownTable table =
-                new MarkdownTable("system", "writes/s", "× one client (95 % interval)", "p50 / p99 ms", "CPU µs");
-        for (String variant : List.of(REMOTE, "ideal", AERON, "jraft", "ratis", "etcd")) {
-            Rounds rounds = published.warm(variant, MANY_CLIENTS);
-            table.add(
-                    fullTitle(variant),
-                    format("%,.0f", rounds.median(RATE)),
-                    published
-                            .warm(variant, MANY_CLIENTS + Slices.SUFFIX)
-                            .ratioOfMeans(published.warm(variant, "w512" + Slices.SUFFIX), RATE),
-                    latency(rounds),
-                    format("%,.1f", rounds.median(LogTables::cpu)));
-        }
-        return table.lines();
-    }
-
     List<String> writes() throws IOException {
         MarkdownTable table = new MarkdownTable(
                 "system",
@@ -147,8 +128,8 @@ final class LogTables {
                 "fsyncs on the loop",
                 "seconds until warm");
         for (String variant :
-                List.of(REMOTE, "ideal", AERON, "jraft", "ratis", "etcd", EMBEDDED, IDEAL, JGROUPS, JRAFT, MICRORAFT)) {
-            Rounds busy = published.warm(variant, "w512");
+                List.of(REMOTE, AERON, "jraft", "ratis", "etcd", EMBEDDED, IDEAL, JGROUPS, JRAFT, MICRORAFT)) {
+            Rounds busy = published.warm(variant, Variant.parse(variant).localLoad() ? "w512" : MANY_CLIENTS);
             Rounds single = published.warm(variant, "w1");
             table.add(
                     fullTitle(variant),

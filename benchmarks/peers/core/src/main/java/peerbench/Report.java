@@ -38,9 +38,7 @@ final class Report {
                         "fleet", FleetTable.lines(published.rows("fleet")),
                         "idle", log.idle()));
         update(checkout.resolve("benchmarks/README.md"), Map.of("wakeups", published.lines("idle")));
-        update(
-                checkout.resolve("benchmarks/peers/README.md"),
-                Map.of("clients", log.manyClients(), "profile", log.profile()));
+        update(checkout.resolve("benchmarks/peers/README.md"), Map.of("profile", log.profile()));
         update(checkout.resolve("benchmarks/groups/README.md"), Map.of("busy", layers.busy(), "idle", layers.idle()));
         update(checkout.resolve("benchmarks/sql/README.md"), Map.of("transfers", layers.sql()));
         update(checkout.resolve("benchmarks/ranges/README.md"), Map.of("transfers", layers.ranges()));

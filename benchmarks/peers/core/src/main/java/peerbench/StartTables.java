@@ -57,8 +57,7 @@ final class StartTables {
 
     List<String> failures() throws IOException {
         MarkdownTable table = new MarkdownTable("system", "pause after `kill -9` of the leader, ms");
-        for (String variant :
-                List.of(LogTables.REMOTE, JGROUPS, "jraft", "ratis", "etcd:connect=any", "zookeeper:connect=any")) {
+        for (String variant : List.of(LogTables.REMOTE, JGROUPS, "jraft", "ratis", "etcd:connect=any")) {
             table.add(
                     Variant.title(variant),
                     range(published.rounds("failures", variant, "failover"), "gapms", 1, "%,.0f"));
