@@ -48,13 +48,14 @@ final class LayerTables {
         Rounds all = new Rounds(published.rows("groups"));
         for (Rounds rest : Rounds.group(all.where("step", "rest").rows(), "variant")) {
             String variant = rest.text("variant");
+            Rounds kill = all.where("variant", variant).where("step", "kill"); // None if the system gave up before.
             table.add(
                     Variant.title(variant),
                     format("%,.0f", rest.median("heapmib")),
                     format("%,.0f", rest.median("threads")),
                     format("%,.0f", rest.median("idlepercent")),
                     format("%.1f", published.rounds("groups", variant, "create").median("seconds")),
-                    format("%.1f", published.rounds("groups", variant, "kill").median("seconds")));
+                    kill.rows().isEmpty() ? MarkdownTable.MISSING : format("%.1f", kill.median("seconds")));
         }
         return table.withDashes().lines();
     }
